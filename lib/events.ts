@@ -64,6 +64,8 @@ export const EVENT_KINDS = [
   "measured",
   /** A fault was injected into a robot's process, clock or store connection. */
   "faulted",
+  /** A `crash-stop` rule, which `reason` describes, has killed `count` robots. Not tied to a robot. */
+  "crashed",
   /** The fault plan changed. `reason` holds the new plan as JSON. Not tied to a robot. */
   "planned",
   /**

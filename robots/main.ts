@@ -9,7 +9,7 @@
  *    robot's process/robot_instance.ts.
  * 3. `Robot.tick` in engine/robot.ts picks peers and decides what to tell them.
  * 4. In process/group_network.ts, the fault layer drops, duplicates or delays each message.
- * 5. transport/redis_streams.ts appends the survivors to the peer's inbox with XADD. The peer reads
+ * 5. transport/redis_streams.ts appends what is left to the peer's inbox with XADD. The peer reads
  *    them (transport/stream_reader.ts), and `Robot.receive` merges the words and replies.
  *
  * A robot that has the whole secret claims the winner key with SETNX and writes the file
@@ -29,6 +29,7 @@ import {
   type ChildCommand,
   type ChildMessage,
   type ChildSettings,
+  EXIT_CRASHED,
   EXIT_FAILED,
   EXIT_SUPERSEDED,
   EXIT_PANIC,
@@ -99,6 +100,7 @@ async function main(): Promise<number> {
     for (const message of backlog) dispatch(group, message);
     const end = await group.ended;
     await group.close();
+    if (end.kind === "crashed") return EXIT_CRASHED;
     if (end.kind === "panic") return EXIT_PANIC;
     if (end.kind === "superseded") return EXIT_SUPERSEDED;
     if (end.kind === "stopped") return terminated ? EXIT_TERMINATED : EXIT_STOPPED;

@@ -85,6 +85,7 @@ const STATE_STYLES: Readonly<Record<RobotStatus["state"], TextStyle>> = {
   waiting: "yellow",
   gone: "red",
   stopped: "dim",
+  crashed: "dim",
   failed: "red",
 };
 

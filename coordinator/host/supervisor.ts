@@ -14,6 +14,7 @@ import { canPauseProcesses } from "../../lib/platform/signal_process.ts";
 import { seededRandom } from "../../lib/random.ts";
 import {
   type ControlCommand,
+  EXIT_CRASHED,
   EXIT_PANIC,
   EXIT_STOPPED,
   EXIT_SUPERSEDED,
@@ -31,6 +32,7 @@ import { Leases } from "./leases.ts";
 import { cannotPauseMessage } from "./pause.ts";
 import { type ChildExit, describeExit, RobotChild, summarizeError } from "./robot_child.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
+import { RunCrashes } from "../../robots/redis/run_crashes.ts";
 
 export interface RobotSupervisorOptions {
   readonly redisUrl: string;
@@ -73,6 +75,9 @@ export class RobotSupervisor {
   readonly #store: RunStore;
   readonly #leases: Leases;
   readonly #barrier: CompletionBarrier;
+  readonly #crashes: RunCrashes;
+  /** The latest time that the run has reached. It stays there if the clock of Redis is set back. */
+  #sinceStartMs = -Infinity;
   readonly #failures = new RobotFailures(monotonicNowMs);
   /** The reason for each robot's next start job. */
   readonly #startReasons = new Map<RobotId, string>();
@@ -86,7 +91,8 @@ export class RobotSupervisor {
     this.#host = host;
     this.#store = host.store;
     this.#leases = new Leases(host.store.redis, host.store.keys);
-    this.#barrier = new CompletionBarrier(host.store, host.config);
+    this.#crashes = new RunCrashes(host.config);
+    this.#barrier = new CompletionBarrier(host.store, host.config, this.#crashes);
     this.robots = new HostedRobots({
       nowMs: monotonicNowMs,
       random: seededRandom(host.id),
@@ -105,6 +111,12 @@ export class RobotSupervisor {
   /** Checks whether the latest process that this host started for `group` has this generation. */
   hasStarted(group: RobotId, generation: number | undefined): boolean {
     return generation !== undefined && this.#lastChildren.get(group)?.generation === generation;
+  }
+
+  /** Checks whether all robots of a group have crashed for good. No host starts it again. */
+  hasCrashedForGood(group: RobotId): boolean {
+    this.#sinceStartMs = Math.max(this.#sinceStartMs, this.#store.sinceStartMs);
+    return this.#crashes.hasCrashed(group, this.#sinceStartMs);
   }
 
   /** Starts a robot, if this host has room for it and can acquire its lease. */
@@ -137,7 +149,7 @@ export class RobotSupervisor {
     const child = record.child;
     if (child === undefined) return command === "resume" && this.robots.restart(record);
     // Avoid reporting a second fault for a process that is already dying.
-    if (child.isKilled) return true;
+    if (child.isKilled || this.hasCrashedForGood(robot)) return true;
     if (robot !== record.robot) {
       child.forward(control);
       return true;
@@ -161,6 +173,9 @@ export class RobotSupervisor {
 
   /** Renews the leases, gives up those that another host has taken, and updates the roster. */
   async refresh(): Promise<void> {
+    // A paused process could not exit.
+    for (const child of this.robots.children)
+      if (this.hasCrashedForGood(child.robot)) child.resume();
     const held = new Map(this.robots.held.map((robot) => [robot, this.#host.id]));
     for (const robot of await this.#leases.renew(held)) {
       this.#options.logger.warn({ event: "lease-lost", robot });
@@ -175,12 +190,13 @@ export class RobotSupervisor {
    */
   async enqueueAbandonedRobots(robots: readonly RobotId[]): Promise<void> {
     if (this.robots.spareCapacity <= 0) return;
-    const holders = await this.#leases.holders(robots, { limitsTtl: true });
+    const needed = robots.filter((robot) => !this.hasCrashedForGood(robot));
+    const holders = await this.#leases.holders(needed, { limitsTtl: true });
     const abandoned = this.robots.abandoned(holders);
     if (abandoned.length === 0) return;
     const roster = await this.#store.roster.all();
     const requests = abandoned
-      .filter((robot) => roster.get(robot)?.state !== "failed")
+      .filter((robot) => !["failed", "crashed"].includes(roster.get(robot)?.state ?? ""))
       .map((robot) => ({ robot, reason: reasonForTakeover(roster.get(robot)) }));
     if (requests.length > 0) await this.#host.enqueue(requests);
   }
@@ -214,7 +230,8 @@ export class RobotSupervisor {
     if ((await this.#leases.holders([robot])).get(robot) !== this.#host.id) return;
     const last = this.#lastChildren.get(robot);
     if (last !== undefined) await this.#updateRoster(last, "stopped");
-    if (!(await isNeeded(robot))) return this.#leases.release(robot, this.#host.id);
+    if (this.hasCrashedForGood(robot) || !(await isNeeded(robot)))
+      return this.#leases.release(robot, this.#host.id);
     await this.#barrier.withdraw(robot);
     if (child !== undefined) {
       const { generation } = child;
@@ -278,6 +295,12 @@ export class RobotSupervisor {
     if (code === EXIT_STOPPED && record.state === "running" && !this.robots.isOver)
       this.#host.onAttemptOver();
     if (code === EXIT_SUPERSEDED) this.robots.leaseLost(robot);
+    if (code === EXIT_CRASHED || this.hasCrashedForGood(robot)) {
+      this.robots.exited(record, uptimeMs, true);
+      this.#options.logger.info({ event: "robot-crashed-for-good", robot, generation });
+      await this.#updateRoster(child, "crashed");
+      return this.#leases.release(robot, this.#host.id);
+    }
     const isMoving = record.state === "leaving";
     const hasCrashed = record.state === "running" && (wasFrozen || !child.isKilled);
     const hasFailedToStart = hasCrashed && !child.hasJoined;

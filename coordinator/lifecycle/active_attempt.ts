@@ -160,7 +160,7 @@ function createHost(context: RunContext): Host | undefined {
 function createNemeses(context: RunContext, host: Host | undefined, monitor: RunMonitor): Nemeses {
   const { options, store, config, slots, shares, termination } = context;
   return new Nemeses({
-    slots,
+    slots: slots.filter((slot) => monitor.tally.crashes.survivorsIn(slot) > 0),
     store,
     config,
     elapsedMs: () => Math.max(0, monotonicNowMs() - (monitor.startedAtMs ?? Infinity)),

@@ -32,6 +32,7 @@ import type { RunDescription, RunStartup } from "../../robots/redis/run_store.ts
 import { DieOutDetector } from "../progress/die_out.ts";
 import type { DieOut } from "../../lib/gossip/measurements.ts";
 import { isAntiEntropy } from "../../robots/protocols/choice.ts";
+import { describeRule } from "../../lib/faults/describe.ts";
 
 const POLL_MS = 100;
 
@@ -122,7 +123,7 @@ export class RunMonitor {
     this.#context = context;
     this.#liveness = new Liveness(store, this.tally);
     const { config, shares } = context;
-    this.#barrier = new CompletionBarrier(store, config);
+    this.#barrier = new CompletionBarrier(store, config, this.tally.crashes);
     this.#dieOutDetector = isAntiEntropy(config.protocol)
       ? undefined
       : new DieOutDetector(store, config);
@@ -205,6 +206,9 @@ export class RunMonitor {
       rejections.check(this.tally);
       // Only a rollback can undo the opening of the attempt.
       isLost = run?.state === "lost" || run?.state === "dealing";
+      // A coordinator that attaches after the end cannot tell which crashes preceded it.
+      if (run && !isLost && !this.#context.unfinished?.end)
+        await this.#announceCrashes().catch(ignoreOutage);
       if (run === undefined) this.#liveness.reset();
       else if (run.end) termination.settle(run.end.cause === "stopped" ? STOPPED : run.end);
       else if (isLost) {
@@ -309,6 +313,18 @@ export class RunMonitor {
     if (level <= (this.#highWaterMarks.get(key) ?? -1)) return;
     this.#highWaterMarks.set(key, level);
     this.#progressAtMs = this.#activityAtMs;
+  }
+
+  /** Reports the permanent crashes that are due. A robot that is down could not report its own. */
+  async #announceCrashes(): Promise<void> {
+    const { crashes, crashReasons } = this.tally;
+    for (const [index, crash] of crashes.schedule.entries()) {
+      const atMs = (this.#startedAtMs ?? Infinity) + crash.atMs;
+      if (atMs > monotonicNowMs() || crashReasons.has(index)) continue;
+      const reason = describeRule(this.#context.config.crashPlan!.rules[crash.rule]!);
+      const count = crash.robots.length;
+      await this.#publish([{ kind: "crashed", robot: "", batch: index + 1, count, reason, atMs }]);
+    }
   }
 
   /** Reports robots that have disappeared, and why the run cannot finish. Ends a hopeless run. */

@@ -102,7 +102,7 @@ export async function setUpRun(
   const { run, hostName: host, logLevel, faults } = options;
   const words = splitSecret(options);
   const settings = createRunConfig(options, words.length);
-  const shares = createShares(words, settings, options.faults);
+  const shares = createShares(words, settings);
   const preview = options.showSecret ? previewSecret(options.secret, words) : undefined;
   const directory = new RunDirectory(options.dir, run, options.directory);
   const commands = connect(redisUrl, { role: "commands", name: "hearsay-run" });
@@ -216,7 +216,7 @@ export async function createNextAttempt(
     ...lost,
     options: { ...options, faults, hasKeptFaults },
     rules: faults.rules.map(describeRule),
-    shares: createShares(splitSecret(options), config, options.faults),
+    shares: createShares(splitSecret(options), config),
     store,
     openedAtMs: nowMs,
     firstOpenedAtMs,

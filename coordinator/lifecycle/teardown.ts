@@ -103,7 +103,9 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
     hasRemoteRobots,
     isReportMissing,
     directory: directory.path,
-    processFaults: [...tally.fired].filter(([rule]) => tally.processFaults.has(rule)),
+    processFaults: [...tally.fired].filter(
+      ([rule]) => tally.processFaults.has(rule) || [...tally.crashReasons.values()].includes(rule),
+    ),
     neverFired,
   };
 }

@@ -16,7 +16,7 @@ export interface NemesesOptions extends Omit<FaultNemesisOptions, "executeLocall
   /** The host in this process, if any. Commands for its robots bypass Redis. */
   readonly host: Host | undefined;
   readonly killEveryMs: number | undefined;
-  /** Names of the run's initial robot processes. */
+  /** Names of the run's initial robot processes that have a survivor. */
   readonly slots: readonly string[];
 }
 

@@ -172,13 +172,19 @@ export class HostedRobots<Process extends RobotProcess> {
   /**
    * Handles a process exit. Returns the restart delay in milliseconds, `failed` if the restart
    * budget is exhausted, or `undefined` if this host is no longer responsible for the robot.
+   *
+   * @param isPermanent Whether the robot has crashed for good, so that no host is responsible.
    */
-  exited(record: HostedRobot<Process>, uptimeMs: number): number | "failed" | undefined {
+  exited(
+    record: HostedRobot<Process>,
+    uptimeMs: number,
+    isPermanent = false,
+  ): number | "failed" | undefined {
     const { state, downMs, restartPolicy } = record;
     record.cancelTimer?.();
     [record.state, record.child, record.downMs] = ["absent", undefined, 0];
     record.exitedAtMs = this.#options.nowMs();
-    if (this.#isOver || state === "superseded") return undefined;
+    if (this.#isOver || state === "superseded" || isPermanent) return undefined;
     const { random, after } = this.#options;
     const backoffMs = state === "leaving" ? 0 : restartPolicy.recordCrash(uptimeMs, random);
     if (backoffMs === undefined) return "failed";

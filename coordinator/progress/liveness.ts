@@ -61,7 +61,9 @@ export class Liveness {
       },
     );
     const atMs = monotonicNowMs();
-    this.#freeSinceMs = new Map(free.map((slot) => [slot, previous.get(slot) ?? atMs]));
+    this.#freeSinceMs = new Map(
+      stillNeeded(free, this.#store, tally).map((slot) => [slot, previous.get(slot) ?? atMs]),
+    );
     this.heldCount = slots.size - free.length;
 
     const events: HearsayEvent[] = [];
@@ -89,7 +91,14 @@ export async function findVanished(
   isSuspect: (robot: RobotTally, slot: RobotId) => boolean = isSilent,
 ): Promise<HearsayEvent[]> {
   const free = await withoutLease(store, [...tally.robots.keys()] as RobotId[]);
-  return deathsAmong(free, tally, isSuspect);
+  return deathsAmong(stillNeeded(free, store, tally), tally, isSuspect);
+}
+
+/** Omits the processes that have crashed for good, even if no coordinator has announced that. */
+function stillNeeded(slots: readonly RobotId[], store: RunStore, tally: RunTally): RobotId[] {
+  return slots.filter(
+    (slot) => !tally.hasCrashed(slot) && !tally.crashes.hasCrashed(slot, store.sinceStartMs),
+  );
 }
 
 function deathsAmong(

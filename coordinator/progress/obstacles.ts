@@ -70,6 +70,7 @@ interface DiagnosedRun {
 
 export class ObstacleDetector {
   readonly #run: DiagnosedRun;
+  /** The initial processes that have a survivor. The run can finish without the others. */
   readonly #initialSlots: ReadonlySet<RobotId>;
   readonly #stallMs: number;
   /** The most words that any process knows, and since when. */
@@ -87,7 +88,9 @@ export class ObstacleDetector {
 
   constructor(run: DiagnosedRun) {
     this.#run = run;
-    this.#initialSlots = new Set(groupNames(run.config));
+    this.#initialSlots = new Set(
+      groupNames(run.config).filter((slot) => run.tally.crashes.survivorsIn(slot) > 0),
+    );
     // All processes may be receiving a word over the same link.
     const { bytes, wordCount } = run.config.secret;
     const inFlightBytes = (this.#initialSlots.size * bytes) / Math.max(1, wordCount);
@@ -129,7 +132,7 @@ export class ObstacleDetector {
         "robots die faster than they recover, but --wait-for-all needs all of them at once";
       return { reason, isFatal: false };
     }
-    const isBlocked = waitsForAll ? tally.complete < config.robots : tally.complete === 0;
+    const isBlocked = waitsForAll ? tally.complete < tally.crashes.survivors : tally.complete === 0;
     if (!isStalled || !isBlocked || tally.missing > 0) return undefined;
     // On a sparse graph, a robot without words of its own may be the only path between others.
     if (config.topology !== undefined && absent.length > 0)
@@ -159,9 +162,10 @@ export class ObstacleDetector {
   }
 
   #isHeldUpByRestarts(nowMs: number): boolean {
-    const { config, tally } = this.#run;
-    const stragglers = config.robots - tally.complete;
-    if (stragglers <= 0 || tally.complete < NEARLY_ALL_FRACTION * config.robots) {
+    const { tally } = this.#run;
+    const { survivors } = tally.crashes;
+    const stragglers = survivors - tally.complete;
+    if (stragglers <= 0 || tally.complete < NEARLY_ALL_FRACTION * survivors) {
       this.#nearlyAll = undefined;
       return false;
     }
@@ -220,13 +224,15 @@ export class ObstacleDetector {
   #findSilent(nowMs: number): RobotId[] {
     const { tally } = this.#run;
     return [...tally.robots].flatMap(([slot, { reportedAtMs }]) =>
-      nowMs - reportedAtMs >= STALL_MS && !tally.isDown(slot) ? (slot as RobotId) : [],
+      nowMs - reportedAtMs >= STALL_MS && !tally.isDown(slot) && !tally.hasCrashed(slot)
+        ? (slot as RobotId)
+        : [],
     );
   }
 
   /** Returns whether gossip has stalled. */
   #trackProgress(plan: FaultPlan, nowMs: number): boolean {
-    const { robots, knownWords, ticks, started } = this.#run.tally;
+    const { robots, knownWords, ticks, started, expected } = this.#run.tally;
     const known = robots.values().reduce((most, robot) => Math.max(most, robot.known), 0);
     if (known !== this.#best.known) this.#best = { known, sinceMs: nowMs };
     // A stall under earlier faults says nothing about the current faults.
@@ -234,7 +240,7 @@ export class ObstacleDetector {
     if (knownWords !== this.#progress.knownWords || causes !== this.#progress.causes) {
       this.#progress = { knownWords, causes, sinceMs: nowMs, ticks };
     }
-    const rounds = (ticks - this.#progress.ticks) / started;
+    const rounds = (ticks - this.#progress.ticks) / Math.min(started, expected);
     return nowMs - this.#progress.sinceMs >= this.#stallMs && rounds >= STALL_ROUNDS;
   }
 
@@ -246,12 +252,14 @@ export class ObstacleDetector {
   ): string | undefined {
     const { config, tally } = this.#run;
     if (slots.length === 0) return undefined;
-    if (waitsForAll) return "--wait-for-all needs every robot";
+    if (waitsForAll) return `--wait-for-all needs every ${tally.noun}`;
     if (tally.complete > 0 || nowMs - this.#best.sinceMs < SETTLED_MS) return undefined;
     // The other robots may have learned some of these words in time.
     const unknown = config.secret.wordCount - this.#best.known;
     const bitsets = [...tally.robots].flatMap(([slot, { knownWords }]) =>
-      knownWords?.bitset && !tally.isDown(slot) ? [knownWords.bitset] : [],
+      knownWords?.bitset && !tally.isDown(slot) && !tally.hasCrashed(slot)
+        ? [knownWords.bitset]
+        : [],
     );
     const exclusive = this.#findExclusiveWords(slots).filter(
       (index) => !bitsets.some((bitset) => (bitset[index >> 3] ?? 0) & (1 << (index & 7))),

@@ -9,6 +9,8 @@ import { RunTimeline } from "./run_timeline.ts";
 import { type GroupLayout, groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { progressOf } from "../../ui/recording/event_progress.ts";
+import { type CrashSettings, RunCrashes } from "../../robots/redis/run_crashes.ts";
+import type { RunConfig } from "../../robots/redis/run_config.ts";
 
 export interface MessageCounts {
   /** Number of messages passed to a transport. */
@@ -103,6 +105,9 @@ export class RunTally {
   readonly fired = new Map<string, number>();
   /** The keys of `fired` whose faults do not appear in `messages`, such as crashes. */
   readonly processFaults = new Set<string>();
+  readonly crashes: RunCrashes;
+  /** The rule behind each permanent crash so far, by its index in the schedule. */
+  readonly crashReasons = new Map<number, string>();
   readonly violationReasons: string[] = [];
   /** Maps each warning to the time of its latest report. The most recent warning is last. */
   readonly warnings = new Map<string, number>();
@@ -129,12 +134,16 @@ export class RunTally {
   obstacle: ReportedObstacle | undefined;
   /** Number of robots that have reported their progress, including those that joined later. */
   started = 0;
-  /** Number of started robots that currently know the whole secret. */
+  /** Number of started survivors that currently know the whole secret. */
   complete = 0;
-  /** Sum of the words that each robot currently knows. */
+  /** Sum of the words that each survivor currently knows. */
   knownWords = 0;
-  /** Number of initial robots that have not started. */
+  /** Number of initial robots that have yet to start. */
   missing: number;
+  /** Number of started robots that joined later. */
+  #joined = 0;
+  /** Time of the latest permanent crash so far, since time zero. */
+  #lastCrashMs = -Infinity;
   readonly #timeline: RunTimeline;
   readonly #initialSlots: ReadonlySet<string>;
   readonly #layout: GroupLayout;
@@ -153,11 +162,17 @@ export class RunTally {
    * @param slots Robots or groups that must know the whole secret for the run to count as converged.
    * @param layout Assignment of robots to processes. By default, each robot has its own process.
    */
-  constructor(slots: readonly string[], layout: GroupLayout = { robots: slots.length }) {
+  constructor(
+    slots: readonly string[],
+    layout: GroupLayout & CrashSettings & Partial<Pick<RunConfig, "secret">> = {
+      robots: slots.length,
+    },
+  ) {
     this.#initialSlots = new Set(slots);
     this.#layout = layout;
     this.missing = layout.robots;
-    this.#timeline = new RunTimeline(layout.robots);
+    this.crashes = new RunCrashes(layout);
+    this.#timeline = new RunTimeline(layout.robots, layout.secret?.wordCount, this.crashes);
   }
 
   /**
@@ -168,9 +183,14 @@ export class RunTally {
     return this.claimants.size;
   }
 
-  /** Number of initial robots, started or not, plus the robots that joined later. */
+  /** Number of survivors, started or not, plus the robots that joined later. */
   get expected(): number {
-    return this.started + this.missing;
+    return this.crashes.survivors + this.#joined;
+  }
+
+  /** The term for one of the robots that {@linkcode expected} counts. */
+  get noun(): "robot" | "survivor" {
+    return this.crashes.schedule.length > 0 ? "survivor" : "robot";
   }
 
   /** The processes that are down (see {@linkcode isDown}), and the robots that are down in others. */
@@ -178,7 +198,7 @@ export class RunTally {
     const members = [...this.#downMembers].flatMap(([slot, robots]) =>
       this.isDown(slot) ? [] : [...robots],
     );
-    return [...this.#deadGenerations.keys(), ...members];
+    return [...this.#deadGenerations.keys(), ...members].filter((name) => !this.hasCrashed(name));
   }
 
   /** The hosts that have run robots, ordered by name. Each started robot is counted once. */
@@ -196,7 +216,12 @@ export class RunTally {
 
   /** Returns whether a process has died and no successor has reported its progress yet. */
   isDown(slot: string): boolean {
-    return this.#deadGenerations.has(slot);
+    return this.#deadGenerations.has(slot) && !this.hasCrashed(slot);
+  }
+
+  /** Returns whether a robot or a whole group has crashed for good. It does not count as down. */
+  hasCrashed(name: string): boolean {
+    return this.crashes.hasCrashed(name, this.#lastCrashMs);
   }
 
   /** Returns whether a process is in the middle of a long download of its shares. */
@@ -204,7 +229,7 @@ export class RunTally {
     return this.robots.get(slot)?.hindrance?.cause === "loading";
   }
 
-  /** Returns the measurements of the initial robots so far, or null if events are missing. */
+  /** Returns the measurements of the survivors so far, or null if events are missing. */
   measure(startedAtMs: number, gossipMs: number): GossipMeasurements | null {
     return this.#timeline.measure({ startedAtMs, gossipMs }, this.#hasExited);
   }
@@ -219,6 +244,7 @@ export class RunTally {
     generation === this.#deadGenerations.get(slot);
 
   apply(event: HearsayEvent): void {
+    if (event.kind === "crashed") return this.#recordCrash(event);
     if (event.kind === "warning") return this.#recordWarning(event);
     if (event.kind === "restarted" && event.host !== this.crashErrors.get(event.robot)?.host)
       this.crashErrors.delete(event.robot);
@@ -320,7 +346,10 @@ export class RunTally {
     if (robot !== slot) {
       if (kind === "died") this.#downMembers.set(slot, (down ?? new Set<string>()).add(robot));
       if (kind === "restarted") down?.delete(robot);
-    } else if (down !== undefined && (kind === "restarted" || robotsComplete === groupSize(slot))) {
+    } else if (
+      down !== undefined &&
+      (kind === "restarted" || robotsComplete === this.crashes.survivorsIn(slot))
+    ) {
       // The process has restarted, or the restarts of its robots were lost or too many to name.
       this.#downMembers.delete(slot);
     }
@@ -396,6 +425,23 @@ export class RunTally {
     this.#deadGenerations.set(robot, generation ?? 0);
   }
 
+  #recordCrash(event: HearsayEvent): void {
+    const index = (event.batch ?? 0) - 1;
+    const crash = this.crashes.schedule[index];
+    if (crash === undefined || this.crashReasons.has(index)) return;
+    this.crashReasons.set(index, event.reason ?? "");
+    this.#fire(event, crash.robots.length);
+    for (const slot of this.#initialSlots) {
+      if (this.hasCrashed(slot) || !this.crashes.hasCrashed(slot, crash.atMs)) continue;
+      const robot = this.robots.get(slot);
+      this.missing -= groupSize(slot) - (robot?.started ?? 0);
+      if (robot) Object.assign(robot, { stopped: true, hindrance: undefined });
+      this.startErrors.delete(slot);
+      this.crashErrors.delete(slot);
+    }
+    this.#lastCrashMs = Math.max(this.#lastCrashMs, crash.atMs);
+  }
+
   #countRestarts(robot: RobotTally, count: number): void {
     this.restarts += count;
     robot.restarts += count;
@@ -404,9 +450,11 @@ export class RunTally {
   /** Adds a process's progress to the totals, or subtracts it if `sign` is -1. */
   #addToTotals(slot: string, { knownSum, started, complete }: RobotTally, sign: 1 | -1): void {
     this.started += sign * started;
+    if (!this.#initialSlots.has(slot)) this.#joined += sign * started;
+    else if (!this.hasCrashed(slot)) this.missing -= sign * started;
+    if (this.crashes.survivorsIn(slot) === 0) return;
     this.complete += sign * complete;
     this.knownWords += sign * knownSum;
-    if (this.#initialSlots.has(slot)) this.missing -= sign * started;
   }
 
   #fault(kind: keyof MessageCounts, event: HearsayEvent, count: number): void {

@@ -12,11 +12,20 @@ import {
   GossipTimeline,
   TimelineSample,
 } from "../../lib/gossip/measurements.ts";
+import { indexesOf, TRACED_WORDS_MAX } from "../../lib/knowledge.ts";
+import { RunCrashes } from "../../robots/redis/run_crashes.ts";
+import { Bitset } from "../../robots/secret/bitset.ts";
 
 /** One generation of a robot process. */
 interface ProcessRecord {
   /** Number of `measured` events so far. */
   batches: number;
+  /** Sum of the words that each of its survivors has had. */
+  deliveries: number;
+  /** Whether it has received a message. Otherwise, its robots have had only their shares. */
+  hasReceived: boolean;
+  /** Number of survivors that had the whole secret for the first time in this generation. */
+  completions: number;
   /**
    * The sample that removes the process's robots from the counts if it dies. It has the time of the
    * process's last sample or of its `died` event, whichever is later.
@@ -30,15 +39,22 @@ export class RunTimeline {
   readonly #slots = new Map<string, Map<number, ProcessRecord>>();
   /** Whether each robot has had the whole secret, by its number minus one. */
   readonly #wasComplete: Uint8Array;
+  /** The words that each robot with a process of its own has had, in any generation. */
+  readonly #everKnown = new Map<string, Bitset>();
+  readonly #wordCount: number;
+  readonly #crashes: RunCrashes;
   #robotsEverComplete = 0;
   #hasGap = false;
 
-  constructor(robots: number) {
+  constructor(robots: number, wordCount = 1, crashes = new RunCrashes({ robots })) {
+    this.#wordCount = wordCount;
+    this.#crashes = crashes;
     this.#wasComplete = new Uint8Array(robots);
   }
 
   /** Applies an event about one of the configured processes. It must not be a duplicate. */
   apply(event: HearsayEvent): void {
+    if (event.learned) this.#recordWords(event);
     if (event.kind !== "measured" && event.kind !== "died") return;
     const process = this.#processOf(event);
     const { exit } = process;
@@ -47,7 +63,9 @@ export class RunTimeline {
       return;
     }
     this.#hasGap ||= event.batch !== ++process.batches;
+    process.deliveries += event.firstDeliveries ?? 0;
     for (const sample of samplesOf(event)) {
+      process.hasReceived ||= sample.received > 0;
       // A run may wait for a long time before it starts, which must not cost resolution.
       if (sample.ticks > 0 && this.#timeline.originMs === Infinity)
         this.#timeline.originMs = sample.atMs;
@@ -58,7 +76,9 @@ export class RunTimeline {
       exit.complete -= sample.complete;
     }
     for (const number of event.completed ?? []) {
-      if (this.#wasComplete[number - 1] === 0) this.#robotsEverComplete += 1;
+      if (this.#wasComplete[number - 1] !== 0) continue;
+      this.#robotsEverComplete += 1;
+      process.completions += 1;
       this.#wasComplete[number - 1] = 1;
     }
   }
@@ -75,8 +95,8 @@ export class RunTimeline {
     if (this.#hasGap) return null;
     return measure(this.samples(hasExited), {
       ...run,
-      delivered: null,
-      robots: this.#wasComplete.length,
+      delivered: this.#delivered(),
+      robots: this.#crashes.survivors,
       robotsEverComplete: this.#robotsEverComplete,
     });
   }
@@ -91,9 +111,45 @@ export class RunTimeline {
     return samples.sort((a, b) => a.atMs - b.atMs);
   }
 
+  #recordWords({ robot, learned }: HearsayEvent): void {
+    if (this.#wordCount > TRACED_WORDS_MAX) return;
+    const words = this.#everKnown.get(robot) ?? new Bitset(this.#wordCount);
+    this.#everKnown.set(robot, words);
+    for (const index of indexesOf(learned)) if (index < words.size) words.add(index);
+  }
+
+  #delivered(): number | null {
+    let sum = 0;
+    for (const [slot, generations] of this.#slots) {
+      const deliveries = this.#deliveriesOf(slot, [...generations.values()]);
+      if (deliveries === undefined) return null;
+      sum += deliveries;
+    }
+    return sum / (this.#crashes.survivors * this.#wordCount);
+  }
+
+  /**
+   * Sums the words that each survivor of a group has ever had. Returns `undefined` if several
+   * processes have reported only counts, whose overlap is unknown.
+   */
+  #deliveriesOf(slot: string, processes: readonly ProcessRecord[]): number | undefined {
+    const complete = processes.reduce((sum, { completions }) => sum + completions, 0);
+    if (complete === this.#crashes.survivorsIn(slot) || this.#wordCount === 1)
+      return complete * this.#wordCount;
+    if (this.#everKnown.has(slot)) return this.#everKnown.get(slot)!.count;
+    if (processes.filter(({ hasReceived }) => hasReceived).length > 1) return undefined;
+    return Math.max(...processes.map(({ deliveries }) => deliveries));
+  }
+
   #processOf({ robot, generation }: HearsayEvent): ProcessRecord {
     const generations = this.#slots.get(robot) ?? new Map<number, ProcessRecord>();
-    const process = generations.get(generation ?? 0) ?? { batches: 0, exit: new TimelineSample(0) };
+    const process = generations.get(generation ?? 0) ?? {
+      batches: 0,
+      deliveries: 0,
+      hasReceived: false,
+      completions: 0,
+      exit: new TimelineSample(0),
+    };
     this.#slots.set(robot, generations.set(generation ?? 0, process));
     return process;
   }

@@ -43,6 +43,7 @@ export namespace hearsay {
             learned?: (hearsay.v1.WordSet.$Properties|null);
             histogram: number[];
             messageName: string;
+            firstDeliveries: number;
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -82,6 +83,7 @@ export namespace hearsay {
                 learned?: (hearsay.v1.WordSet.$Properties|null);
                 histogram?: (number[]|null);
                 messageName?: (string|null);
+                firstDeliveries?: (number|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = hearsay.v1.Event.$Properties;

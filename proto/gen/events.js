@@ -64,6 +64,7 @@ export const hearsay = $root.hearsay = (() => {
              * @property {hearsay.v1.WordSet.$Properties|null} [learned] Event learned
              * @property {Array.<number>|null} [histogram] Event histogram
              * @property {string|null} [messageName] Event messageName
+             * @property {number|null} [firstDeliveries] Event firstDeliveries
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -367,6 +368,14 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.messageName = "";
 
             /**
+             * Event firstDeliveries.
+             * @member {number} firstDeliveries
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.firstDeliveries = 0;
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -459,6 +468,8 @@ export const hearsay = $root.hearsay = (() => {
                 }
                 if (m.messageName != null && $Object.hasOwnProperty.call(m, "messageName") && m.messageName !== "")
                     w.uint32(/* id 34, wireType 2 =*/274).string(m.messageName);
+                if (m.firstDeliveries != null && $Object.hasOwnProperty.call(m, "firstDeliveries") && !$Object.is(m.firstDeliveries, 0))
+                    w.uint32(/* id 35, wireType 1 =*/281).double(m.firstDeliveries);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -797,6 +808,15 @@ export const hearsay = $root.hearsay = (() => {
                                 m.messageName = v;
                             else
                                 delete m.messageName;
+                            continue;
+                        }
+                    case 35: {
+                            if (u !== 1)
+                                break;
+                            if (!$Object.is(v = r.double(), 0))
+                                m.firstDeliveries = v;
+                            else
+                                delete m.firstDeliveries;
                             continue;
                         }
                     }

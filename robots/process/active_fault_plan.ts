@@ -23,7 +23,9 @@ export async function activatePlan(
   plan: FaultPlan = NO_FAULTS,
   { group, run, store, reporter, onInjectedCrash }: GroupContext,
 ): Promise<ActivePlan> {
-  if (!plan.rules.some((rule) => isProcessRule(rule) || isStoreRule(rule))) {
+  // Permanent crashes follow from the run's configuration instead.
+  const rules = plan.rules.filter(({ kind }) => kind !== "crash-stop");
+  if (!rules.some((rule) => isProcessRule(rule) || isStoreRule(rule))) {
     return { version, plan, faults: undefined };
   }
   // Load the injector lazily to speed up startup: a hundred robots may start together, and few

@@ -9,6 +9,7 @@ import type { RunDescription, RunStore } from "../redis/run_store.ts";
 import type { EventReporter, RobotReporter } from "./event_reporter.ts";
 import type { Graph } from "../../lib/gossip/topology.ts";
 import type { ProtocolRunner } from "../protocols/runner.ts";
+import type { RunCrashes } from "../redis/run_crashes.ts";
 
 /** The context of the whole process. */
 export interface GroupContext {
@@ -17,6 +18,7 @@ export interface GroupContext {
   readonly group: RobotId;
   /** The generation of the process. */
   readonly generation: number;
+  readonly crashes: RunCrashes;
   /** @default the complete graph */
   readonly graph?: Graph | undefined;
   /** @default anti-entropy */

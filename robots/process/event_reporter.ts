@@ -45,6 +45,7 @@ const CRASH_KINDS = new Set<EventKind>(["invariant-violated", "died", "restarted
 /** Maximum number of crash events per batch that name their robot. */
 const CRASH_EVENTS_MAX = 100;
 
+/** The progress of a group. Only `robotsStarted` includes robots other than survivors. */
 export interface GroupProgress {
   /** Mean number of words that the robots know, rounded down, out of `total`. */
   readonly known: number;
@@ -108,8 +109,10 @@ export class EventCounter {
 }
 
 export class EventReporter extends EventBuffer {
-  /** The work of the process's robots since the last batch. */
+  /** The work of the process's survivors since the last batch. */
   readonly timeline = new GossipTimeline();
+  /** Number of words that survivors have got since the last batch, and never before in this process. */
+  firstDeliveries = 0;
   /** The numbers of the robots that have completed the secret since the last batch. */
   readonly #completed: number[] = [];
   #batches = 0;
@@ -250,7 +253,10 @@ export class EventReporter extends EventBuffer {
     const nowMs = Math.ceil(monotonicNowMs());
     const samples = this.timeline.drain(nowMs);
     if (samples.length === 0) return;
-    const fields = { samples, completed: this.#completed.splice(0), batch: ++this.#batches };
+    const { firstDeliveries } = this;
+    const completed = this.#completed.splice(0);
+    const fields = { samples, completed, firstDeliveries, batch: ++this.#batches };
+    this.firstDeliveries = 0;
     this.add("measured", nowMs, { alone: true, fields });
   }
 

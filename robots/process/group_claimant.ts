@@ -7,7 +7,6 @@
 import type { RobotId } from "../../lib/ids.ts";
 import { CompletionBarrier } from "../redis/completion_barrier.ts";
 import { ignoreUnusableKey } from "../redis/errors.ts";
-import { groupSize } from "../redis/robot_groups.ts";
 import { readWinner } from "../redis/winner_key.ts";
 import type { GroupContext } from "./context.ts";
 import { ResultPublisher, type ResultPublisherOptions } from "./publish_result.ts";
@@ -29,12 +28,13 @@ export class GroupClaimant {
   constructor(context: GroupContext, options: PublishingOptions) {
     this.#context = context;
     this.#options = options;
-    this.#barrier = new CompletionBarrier(context.store, context.run.config);
+    this.#barrier = new CompletionBarrier(context.store, context.run.config, context.crashes);
     this.#waitsForAll = context.run.config.waitForAll ?? false;
   }
 
-  /** Adds a robot that has finished gossiping. The first one claims. */
+  /** Adds a robot that has finished gossiping. The first survivor claims. */
   add(instance: RobotInstance): void {
+    if (!instance.survives) return;
     this.#candidates.set(instance.id, instance);
     if (this.#current === undefined) this.#publishAs(instance);
   }
@@ -50,7 +50,7 @@ export class GroupClaimant {
   /**
    * Checks the `--wait-for-all` barrier and reconsiders the claimant.
    *
-   * @param complete Number of robots in this process that have the whole secret.
+   * @param complete Number of survivors in this process that have the whole secret.
    */
   async poll(complete: number): Promise<void> {
     const { store, run } = this.#context;
@@ -70,9 +70,9 @@ export class GroupClaimant {
   }
 
   async #pollBarrier(complete: number): Promise<void> {
-    const { group, reporter, store, run } = this.#context;
+    const { group, reporter, store, run, crashes } = this.#context;
     // Send the events first, so that observers count every robot before any robot claims.
-    if (this.#waitsForAll && complete === groupSize(group)) await reporter.send();
+    if (this.#waitsForAll && complete === crashes.survivorsIn(group)) await reporter.send();
     await this.#barrier.report(group, complete);
     if (!this.#waitsForAll || complete === 0) return;
     if (await this.#barrier.poll()) this.#waitsForAll = false;

@@ -103,6 +103,8 @@ export const EXIT_TERMINATED = 143;
  * sysexits.h).
  */
 export const EXIT_SUPERSEDED = 75;
+/** Exit code when all robots of the process have crashed for good. It follows those in sysexits.h. */
+export const EXIT_CRASHED = 79;
 /** Exit code when an invariant is violated (EX_SOFTWARE in sysexits.h). */
 export const EXIT_PANIC = 70;
 /** Exit code when the transport fails or the run does not exist (EX_UNAVAILABLE in sysexits.h). */

@@ -35,6 +35,7 @@ import { readGraph } from "../redis/stored_topology.ts";
 import { readWinner } from "../redis/winner_key.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { createRunner } from "../protocols/runner.ts";
+import { RunCrashes } from "../redis/run_crashes.ts";
 
 /** Polling interval for the run state, peer list and fault plan. */
 const POLL_MS = 250;
@@ -48,6 +49,8 @@ const REPORT_MS_MAX = 1000;
 export type GroupEnd =
   /** The run ended or the process was asked to stop. */
   | { readonly kind: "stopped" }
+  /** All robots of the group have crashed for good. */
+  | { readonly kind: "crashed" }
   /** Another process has taken over this group. */
   | { readonly kind: "superseded"; readonly by: string }
   /** The group's only robot violated an invariant, and the evidence has been reported. */
@@ -115,6 +118,7 @@ export class RobotGroup {
           .catch(ignoreOutage)
           .catch(fail),
       onKilled: (instance) => this.#claimant.remove(instance),
+      onAllCrashed: () => void this.#endAfterCrash(),
       onProtocolError: ({ message }) => void this.#failRun(message).catch(fail),
       onPanic: (instance, reason) => {
         if (instance.id === context.group) this.#end.resolve({ kind: "panic", reason });
@@ -160,6 +164,7 @@ export class RobotGroup {
       run,
       group,
       generation,
+      crashes: new RunCrashes(run.config),
       graph,
       runner,
       reporter,
@@ -231,6 +236,12 @@ export class RobotGroup {
     const { known, total } = this.#members.progress();
     reporter.record("stopped", { alone: true, fields: { known, total, ...activity } });
     await reporter.send().catch(ignoreOutage);
+  }
+
+  /** Ends the process. Its delayed messages are on the network, where the crash cannot stop them. */
+  async #endAfterCrash(): Promise<void> {
+    while (this.#network.hasDelayedMessages) await sleep(POLL_MS);
+    this.#end.resolve({ kind: "crashed" });
   }
 
   /** Ends the whole run, because a restart would only repeat the protocol's error. */

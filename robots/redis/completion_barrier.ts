@@ -1,5 +1,5 @@
 /**
- * The barrier behind `--wait-for-all`, which opens when all initial robots know the whole secret.
+ * The barrier behind `--wait-for-all`, which opens when all survivors know the whole secret.
  * It then stays open, because robots that keep crashing might never all know it again.
  *
  * @module
@@ -10,6 +10,7 @@ import { execEach } from "./pipeline.ts";
 import { groupNames } from "./robot_groups.ts";
 import type { RunConfig } from "./run_config.ts";
 import type { RunStore } from "./run_store.ts";
+import { RunCrashes } from "./run_crashes.ts";
 
 /** The hash field that holds the sum of all groups' counts. */
 const SUM_FIELD = "*";
@@ -30,14 +31,15 @@ export class CompletionBarrier {
   /** The groups to wait for. Empty without `--wait-for-all`. */
   readonly #groups: ReadonlySet<RobotId>;
 
-  constructor(store: RunStore, config: RunConfig) {
+  constructor(store: RunStore, config: RunConfig, crashes = new RunCrashes(config)) {
     this.#store = store;
-    this.#robots = config.waitForAll ? config.robots : 0;
-    this.#groups = new Set(config.waitForAll ? groupNames(config) : []);
+    this.#robots = config.waitForAll ? crashes.survivors : 0;
+    const groups = config.waitForAll ? groupNames(config) : [];
+    this.#groups = new Set(groups.filter((group) => crashes.survivorsIn(group) > 0));
   }
 
   /**
-   * Stores how many of a group's robots know the whole secret. Ignores groups that the barrier does
+   * Stores how many of a group's survivors know the whole secret. Ignores groups that the barrier does
    * not wait for.
    */
   async report(group: RobotId, complete: number): Promise<void> {
@@ -55,7 +57,7 @@ export class CompletionBarrier {
     await this.#store.write("HSET", this.#store.keys.complete, OPEN_FIELD, 1);
   }
 
-  /** Opens the barrier if all initial robots are running and complete. Returns whether it is open. */
+  /** Opens the barrier if all survivors are running and complete. Returns whether it is open. */
   async poll(): Promise<boolean> {
     const { redis, keys } = this.#store;
     const [open, sum] = await redis.hmget(keys.complete, OPEN_FIELD, SUM_FIELD);

@@ -40,6 +40,7 @@ const LOGGED_KINDS: ReadonlySet<string> = new Set<EventKind>([
   "winner",
   "written",
   "died",
+  "crashed",
   "returned",
   "hindered",
   "stuck",
@@ -195,6 +196,7 @@ function sentenceOf(event: HearsayEvent, unit: string): string {
   const subject = robot || (host ? `host ${host}` : "the run");
   // The reason of this event is the plan as JSON, which is meant for programs.
   if (kind === "planned") return `${subject} has a new fault plan`;
+  if (kind === "crashed") return `${pluralize(event.count ?? 1, "robot")} crashed for good`;
   if (kind === "warning") return `warning: ${subject}: ${reason}`;
   if (kind === "hindered" && reason) return `${subject} ${reason}`;
   const details = [reason, event.remedy].filter(Boolean).join("; ");

@@ -40,7 +40,6 @@ function diagnose(
   const shares = createShares(
     Array.from({ length: 9 }, () => Uint8Array.of(1)),
     config,
-    { rules: [] },
   );
   const tally = new RunTally(groupNames(config), config);
   const detector = new ObstacleDetector({ run: "demo", config, tally, shares });

@@ -20,6 +20,7 @@ import type { SecretUpdate } from "../../../robots/secret/secret_replica.ts";
 import { makeRun, message, r2, WORDS } from "../../cli/fixture.ts";
 import { openRedis } from "../../support/redis.ts";
 import { useVirtualTime } from "../../support/virtual_time.ts";
+import { RunCrashes } from "../../../robots/redis/run_crashes.ts";
 
 export const ALL_WORDS = WORDS.map((value, index) => ({ index, value }));
 
@@ -44,7 +45,8 @@ export async function makeProcess(name = "r1", config: Partial<RunConfig> = {}, 
   const reporter = new EventReporter(store, group, generation, "here");
   const logs: { event: string }[] = [];
   const logger = makeLogger("warn", {}, { write: (line) => void logs.push(JSON.parse(line)) });
-  const context = { store, run, group, generation, reporter, logger };
+  const crashes = new RunCrashes(run.config);
+  const context = { store, run, group, generation, crashes, reporter, logger };
   const network = new GroupNetwork(context, blocking);
   const history: HearsayEvent[] = [];
   const events = (kind: EventKind): HearsayEvent[] => {

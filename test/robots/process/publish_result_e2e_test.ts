@@ -17,6 +17,7 @@ import { claimWinner, readWinner } from "../../../robots/redis/winner_key.ts";
 import { makeRun, r1, r2, r3, SECRET } from "../../cli/fixture.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
+import { RunCrashes } from "../../../robots/redis/run_crashes.ts";
 
 // The publisher counts its retries, so shortening its pauses of 200 ms changes no decision.
 beforeEach(() => {
@@ -238,7 +239,7 @@ test("findWriteProblem() examines the nearest directory that exists", async () =
 async function setUpGroup(config: Partial<RunConfig> = {}) {
   const t = await setUp({ robots: 3, robotsPerProcess: 2, ...config });
   const group = new GroupClaimant(
-    { ...t.context, group: robotId("r1-r2") },
+    { ...t.context, group: robotId("r1-r2"), crashes: new RunCrashes(t.context.run.config) },
     { host: "here", dir: t.dir, onFailure: t.onFailure },
   );
   onTestFinished(() => group.close());
@@ -253,6 +254,7 @@ async function setUpGroup(config: Partial<RunConfig> = {}) {
       id,
       context: { ...t.context, robot: id },
       replica: { read },
+      survives: true,
     } as unknown as RobotInstance;
   };
   return { ...t, group, member, publishers };

@@ -1,0 +1,59 @@
+/**
+ * Applies a run's permanent crashes to its processes. Robots, hosts and observers all derive them
+ * from the configuration, so no command is needed that a dead coordinator or host could miss.
+ *
+ * @module
+ */
+import { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
+import { NO_FAULTS } from "../../lib/faults/plan.ts";
+import { parseRange } from "../../lib/robot_list.ts";
+import { groupSize } from "./robot_groups.ts";
+import type { RunConfig } from "./run_config.ts";
+
+/** The part of a run's configuration that determines its permanent crashes. */
+export type CrashSettings = Pick<RunConfig, "robots"> &
+  Partial<Pick<RunConfig, "seed" | "sources" | "crashPlan">>;
+
+interface GroupCrashes {
+  readonly survivors: number;
+  readonly endMs: number;
+}
+
+/** The permanent crashes of a run, by the name of a robot or group. */
+export class RunCrashes extends PermanentCrashes {
+  readonly #groups = new Map<string, GroupCrashes>();
+
+  constructor({ robots, seed = "", sources, crashPlan = NO_FAULTS }: CrashSettings) {
+    super(crashPlan, { robots, seed, sources });
+  }
+
+  /** Counts the survivors of a group. A single robot is a group of one. */
+  survivorsIn(group: string): number {
+    return this.#summarize(group).survivors;
+  }
+
+  /** Returns when a group's last robot crashes, since time zero, or infinity if one survives. */
+  endMs(group: string): number {
+    return this.#summarize(group).endMs;
+  }
+
+  /** Checks whether all robots of a group have crashed for good, so that it needs no process. */
+  hasCrashed(group: string, sinceStartMs: number): boolean {
+    return this.endMs(group) <= sinceStartMs;
+  }
+
+  #summarize(group: string): GroupCrashes {
+    const size = groupSize(group);
+    const range = this.schedule.length > 0 && parseRange(group);
+    if (!range) return { survivors: size, endMs: Infinity };
+    const cached = this.#groups.get(group);
+    if (cached !== undefined) return cached;
+    const summary = { survivors: 0, endMs: 0 };
+    for (let robot = range.first - 1; robot < range.first - 1 + size; robot++) {
+      if (this.survives(robot)) summary.survivors += 1;
+      summary.endMs = Math.max(summary.endMs, this.timeMs(robot));
+    }
+    if (size > 1) this.#groups.set(group, summary);
+    return summary;
+  }
+}
