@@ -13,7 +13,12 @@ import { pluralize } from "../../lib/format.ts";
 import { makeDirectories } from "../../lib/platform/make_directories.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { renderExperimentPage } from "../../lab/charts/page.ts";
-import { type ExperimentSummary, type MeasureName, MEASURES } from "../../lab/charts/summary.ts";
+import {
+  type ExperimentSummary,
+  type MeasureName,
+  MEASURE_NAMES,
+  MEASURES,
+} from "../../lab/charts/summary.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { ROBOTS_MAX } from "../../robots/settings.ts";
 import { type SeedFlags, seedRangeOf, seedsOption } from "../shared/seed_flags.ts";
@@ -45,7 +50,7 @@ interface Flags extends SeedFlags, RealPlacement {
   readonly coverage: number;
   readonly dir: string;
   readonly downloadRedis?: boolean;
-  readonly measure: MeasureName;
+  readonly measure?: MeasureName;
   readonly jobs?: number;
   readonly real?: boolean;
   readonly out?: string;
@@ -72,14 +77,20 @@ export function experimentCommand(): Command {
   );
   const { lists, texts } = addListOptions(command);
   // The page also offers the other milestones, but only --coverage makes a run end at one of them.
-  const measures = Object.keys(MEASURES).filter((name) => !/^p\d/.test(name));
+  const measures = MEASURE_NAMES.filter((name) => MEASURES[name].kind !== "milestone");
   return command
     .optionsGroup("Common options:")
     .addOption(seedsOption("1").default(SEEDS_DEFAULT))
-    .addOption(choiceOption("--measure <name>", "measurement to show first", measures, "rounds"))
+    .addOption(
+      choiceOption(
+        "--measure <name>",
+        "measurement to show first; by default rounds, or delivered if gossip misses survivors of --crash",
+        measures,
+      ),
+    )
     .option(
       "--coverage <fraction>",
-      "fraction of the robots that must have the secret for a run to converge: 0.5, 0.9, 0.99 or 1",
+      "fraction of the surviving robots that must have the secret for a run to converge: 0.5, 0.9, 0.99 or 1",
       parseCoverage,
       1,
     )
@@ -122,6 +133,10 @@ Vary a parameter:
 Measure the time to 99% coverage under churn, and without it:
   hearsay experiment --robots 1000 --kill-every none,50ms,20ms,10ms \\
     --coverage 0.99 --measure time_ms
+
+Measure reliability if some robots fail for good:
+  hearsay experiment --protocol flood --topology grid --crash 0,0.2,0.4 \\
+    --robots 400 --words 1 --copies 1
 
 Compare the simulator with real robots:
   hearsay experiment --loss 0,0.3,0.6 --real --real-seeds 5
@@ -178,12 +193,12 @@ async function perform(
       await runBatches(ofMode, runner, journal, progress, interruption.signal);
     }
     const command = formatCommand({ ...options, "--out": flags.out });
-    const summary = summarize(batches, journal, {
-      command,
-      targetCoverage,
+    const summary = summarize(
+      batches,
+      journal,
+      { command, targetCoverage, factors: plan.factors },
       measure,
-      factors: plan.factors,
-    });
+    );
     await writeResult(files.csv, csvText(batches, journal, targetCoverage));
     await writeResult(files.page, await renderExperimentPage(summary));
     printSummary(summary, files, flags);
@@ -212,9 +227,9 @@ function parseCoverage(text: string): number {
 function checkFlags(command: Command, { real, out, coverage, measure }: Flags): void {
   const unusable = !real && findExplicitOption(command, (name) => REAL_ONLY.has(name));
   if (unusable) throw new UserError(`cannot use ${unusable} without --real`, 2);
-  if (coverage < 1 && measure === "residue")
+  if (coverage < 1 && measure && MEASURES[measure].kind === "reliability")
     throw new UserError(
-      `cannot measure the residue of runs that may end at --coverage ${coverage}`,
+      `cannot use --measure ${measure} with --coverage ${coverage}: runs may end before gossip has reached every robot`,
       2,
     );
   if (out === undefined) return;
@@ -230,7 +245,7 @@ function ownOptions(flags: Flags): OptionTexts {
     "--seed": seed,
     "--seeds": typeof seeds === "object" ? `${seeds.first}..${seeds.last}` : String(seeds),
     "--coverage": coverage === 1 ? undefined : String(coverage),
-    "--measure": measure === "rounds" ? undefined : measure,
+    "--measure": measure,
     "--real": real || undefined,
     "--real-seeds": realSeeds?.toString(),
     "--run": run,

@@ -6,10 +6,14 @@
 import {
   type CombinationSummary,
   type ExperimentSummary,
+  costPeriods,
+  explainCosts,
   formatEstimate,
+  formatValue,
   type MeanEstimate,
   type MeasureName,
   MEASURES,
+  shortLevels,
 } from "../../lab/charts/summary.ts";
 import { renderLine, span, wrapItems } from "../../ui/terminal/line.ts";
 import { printable } from "../../ui/terminal/printable.ts";
@@ -20,14 +24,18 @@ import { columnsOf, wrapText } from "../../ui/terminal/wrap.ts";
 
 /** Formats the shared settings, the tables and their legend. */
 export function summaryLines(summary: ExperimentSummary, output: Output): string[] {
-  const { combinations, targetCoverage } = summary;
-  const measures = shownMeasures(summary);
+  const { combinations, targetCoverage, hasPermanentCrashes } = summary;
+  const measures = shownMeasures(summary).flat();
   const isPartial = combinations.some(({ estimates, runs }) =>
     measures.some((name) => (estimates[name]?.runs ?? runs) < runs),
   );
   const legend = [
-    `A run has converged once ${targetCoverage === 1 ? "all" : `${100 * targetCoverage}% of the`} robots have the secret.`,
-    "Values are means with 95% confidence intervals, and costs are per robot.",
+    `A run has converged once ${targetCoverage === 1 ? "all" : `${100 * targetCoverage}% of the`} ${hasPermanentCrashes ? "survivors" : "robots"} have the secret.`,
+    "Values are means with 95% confidence intervals.",
+    ...(measures.includes("reached_all")
+      ? ["The probability reached_all has a Wilson interval."]
+      : []),
+    explainCosts(summary),
     ...(isPartial ? ["A mean with (n) covers only the n runs that have a value."] : []),
     "The simulator took its fast path, which checks no invariants. To check a run, use its command from the CSV file.",
   ];
@@ -45,79 +53,115 @@ export function summaryLines(summary: ExperimentSummary, output: Output): string
 
 /** Returns the lines of one table, or of several if the measurements do not fit side by side. */
 export function summaryTables(summary: ExperimentSummary, output: Output): string[][] {
-  const tables: MeasureName[][] = [];
-  for (const name of shownMeasures(summary)) {
-    const last = tables.at(-1);
-    const wider = last && tableLines(summary, [...last, name], output);
-    if (wider?.every((line) => stripEscapes(line).length <= columnsOf(output))) last!.push(name);
-    else tables.push([name]);
+  const { combinations } = summary;
+  const linesOf = (measures: readonly MeasureName[], isFirst: boolean): string[] => {
+    const columns = [
+      ...factorColumns(summary),
+      ...(isFirst ? countColumns(summary) : []),
+      ...measureColumns(summary, measures),
+    ];
+    const rows = combinations.map((each) => columns.map(({ cell }) => cell(each)));
+    return table(columns, rows, output);
+  };
+  const fits = (measures: readonly MeasureName[], isFirst: boolean): boolean =>
+    linesOf(measures, isFirst).every((line) => stripEscapes(line).length <= columnsOf(output));
+  const groups = shownMeasures(summary).flatMap((group) =>
+    fits(group, false) ? [group] : group.map((name) => [name]),
+  );
+  const tables: MeasureName[][] = [[]];
+  for (const group of groups) {
+    const last = tables.at(-1)!;
+    if (fits([...last, ...group], tables.length === 1)) last.push(...group);
+    else tables.push(group);
   }
-  return tables.map((names) => tableLines(summary, names, output));
+  return tables.map((measures, i) => linesOf(measures, i === 0));
 }
 
-/** Returns the chosen measurement and the usual ones. Runs that miss robots have only a residue and traffic. */
-function shownMeasures({ measure, combinations }: ExperimentSummary): MeasureName[] {
-  const hasResidue = combinations.some(({ estimates }) => estimates.residue?.mean);
-  const groups: MeasureName[][] = [
-    ["rounds", "messages_per_robot"],
-    hasResidue ? ["residue", "traffic"] : [],
-  ];
-  if (!MEASURES[measure].isAtTarget) groups.reverse();
-  const others = groups
-    .flat()
-    .filter((name) => combinations.some(({ estimates }) => estimates[name]));
-  return [...new Set([measure, ...others])];
+interface SummaryColumn {
+  readonly title: string;
+  readonly right?: boolean;
+  readonly cell: (of: CombinationSummary) => Cell;
 }
 
-function tableLines(
-  { factors, combinations }: ExperimentSummary,
-  measures: readonly MeasureName[],
-  output: Output,
-): string[] {
-  const columns: { title: string; right?: boolean; cell: (of: CombinationSummary) => Cell }[] =
-    factors.map(({ name, numbers }) => ({
-      title: name,
-      right: numbers !== undefined,
-      cell: ({ levels }) => printable(levels[name]!),
-    }));
+/** Returns the chosen measurement and the usual ones, in groups that should share a table. */
+function shownMeasures({ measure, combinations }: ExperimentSummary): MeasureName[][] {
+  const isReliability = MEASURES[measure].kind === "reliability";
+  const missesRobots = combinations.some(({ estimates }) => estimates.residue?.mean);
+  const speed: MeasureName[] =
+    measure === "time_ms" ? ["time_ms", "rounds"] : ["rounds", "time_ms"];
+  let usual: MeasureName[][] = [speed, ["messages_per_robot"]];
+  if (measure === "residue") usual = [["traffic"], ["delivered"], ["reached_all"], ...usual];
+  else if (isReliability) usual = [["delivered"], ["reached_all"], ...usual];
+  else if (missesRobots) usual.push(["traffic"], ["residue"], ["delivered"], ["reached_all"]);
+  const first = usual.find((group) => group.includes(measure)) ?? [measure];
+  const others = usual.filter(
+    (group) => group !== first && combinations.some(({ estimates }) => estimates[group[0]!]),
+  );
+  return [first, ...others];
+}
+
+function factorColumns({ factors, combinations }: ExperimentSummary): SummaryColumn[] {
+  const columns = factors.map((factor): SummaryColumn => {
+    const names = shortLevels(factor);
+    return {
+      title: factor.name,
+      right: factor.numbers !== undefined,
+      cell: ({ levels }) => printable(names[factor.levels.indexOf(levels[factor.name]!)]!),
+    };
+  });
   if (combinations.some(({ mode }) => mode === "real"))
     columns.push({ title: "mode", cell: ({ mode }) => mode });
+  return columns;
+}
+
+function countColumns({ combinations, hasPermanentCrashes }: ExperimentSummary): SummaryColumn[] {
+  const columns: SummaryColumn[] = [];
+  if (hasPermanentCrashes)
+    columns.push({
+      title: "survivors",
+      cell: ({ survivors }) => survivors?.toLocaleString("en-US") ?? "-",
+    });
   columns.push({
     title: "converged",
-    right: true,
     cell: ({ statuses: { converged }, runs }) => warnIf(converged < runs, `${converged}/${runs}`),
   });
-  const counts: Record<string, (of: CombinationSummary) => number> = {
+  if (combinations.some(({ statuses }) => statuses.disconnected > 0))
+    columns.push({ title: "disconnected", cell: ({ statuses }) => String(statuses.disconnected) });
+  const problems: Record<string, (of: CombinationSummary) => number> = {
     failed: ({ statuses }) => statuses.failed,
     overloaded: ({ runsOverloaded }) => runsOverloaded,
   };
-  for (const [title, count] of Object.entries(counts)) {
+  for (const [title, count] of Object.entries(problems)) {
     if (combinations.some((each) => count(each) > 0))
-      columns.push({
-        title,
+      columns.push({ title, cell: (each) => warnIf(count(each) > 0, String(count(each))) });
+  }
+  return columns.map((column) => ({ ...column, right: true }));
+}
+
+function measureColumns(
+  summary: ExperimentSummary,
+  measures: readonly MeasureName[],
+): SummaryColumn[] {
+  const lastCost = measures.findLast((name) => MEASURES[name].kind === "cost");
+  return measures.flatMap((name) => {
+    const columns: SummaryColumn[] = [
+      {
+        title: name,
         right: true,
-        cell: (each) => warnIf(count(each) > 0, String(count(each))),
+        cell: ({ estimates, runs }) => estimateCell(estimates[name], runs),
+      },
+    ];
+    if (summary.combinations.some(({ predictions }) => name in predictions))
+      columns.push({
+        title: "theory",
+        right: true,
+        cell: ({ predictions: { [name]: value } }) =>
+          value === undefined ? "-" : formatValue(value),
       });
-  }
-  for (const name of measures) {
-    columns.push({
-      title: name,
-      right: true,
-      cell: ({ estimates, runs }) => estimateCell(estimates[name], runs),
-    });
-    if (!combinations.some(({ predictions }) => name in predictions)) continue;
-    columns.push({
-      title: "theory",
-      right: true,
-      cell: ({ predictions: { [name]: mean } }) =>
-        mean === undefined ? "-" : formatEstimate({ runs: 1, mean, margin: null }),
-    });
-  }
-  return table(
-    columns,
-    combinations.map((each) => columns.map(({ cell }) => cell(each))),
-    output,
-  );
+    if (name === lastCost && costPeriods(summary).length > 1)
+      columns.push({ title: "costs", cell: ({ costPeriod }) => costPeriod.replace("-", " ") });
+    return columns;
+  });
 }
 
 function estimateCell(estimate: MeanEstimate | undefined, runs: number): Cell {

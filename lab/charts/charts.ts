@@ -5,16 +5,24 @@
  * @module
  */
 import { categoricalAxis, type FigureAxis, needsLogScale, numericAxis, valueAxis } from "./axis.ts";
-import { type Figure, figureFile, type FigureMark, type FigurePoint } from "./figure.ts";
+import {
+  type Figure,
+  figureFile,
+  type FigureMark,
+  type FigurePoint,
+  isSingleRuns,
+} from "./figure.ts";
 import {
   type CombinationSummary,
+  costPeriods,
   describeMeasure,
+  explainCosts,
   type ExperimentSummary,
   type Factor,
   formatEstimate,
-  type MeanEstimate,
   type MeasureName,
   MEASURES,
+  shortLevels,
 } from "./summary.ts";
 
 export type ChartName = "measurement" | "coverage" | "cost";
@@ -41,12 +49,17 @@ export function chartSvg(
 
 export function chartFigure(summary: ExperimentSummary, name: ChartName, view: ChartView): Figure {
   const chart = { measurement: measurementChart, coverage: coverageChart, cost: costChart }[name];
-  const figure = chart(summary, withDefaults(summary, view));
+  const resolved = withDefaults(summary, view);
+  const showsCosts =
+    name === "cost" || (name === "measurement" && MEASURES[resolved.measure].kind === "cost");
+  const figure = chart(showsCosts ? withCostPeriods(summary) : summary, resolved);
   const marks = figure.panels.flatMap((panel) => panel.marks);
   const notes = [
     marks.length === 0 && "No run has finished.",
+    showsCosts && explainCosts(summary),
+    describeSample(summary, name),
     marks.some(({ isPartial }) => isPartial) &&
-      "A hollow point marked n/N is the mean of only the n runs out of N that have a value.",
+      "A hollow point marked n/N shows a mean of only the n runs out of N that have a value.",
     marks.some(({ kind }) => kind === "missing") &&
       "0/N means that none of the N runs has a value.",
     [figure.x, figure.y].some(({ type, ticks }) => type === "log" && ticks[0]![0] === 0) &&
@@ -77,7 +90,7 @@ export function withDefaults(summary: ExperimentSummary, view: ChartView): Resol
   return {
     measure,
     factor: factor?.name ?? "",
-    cost: measure === "residue" ? "traffic" : "messages_per_robot",
+    cost: MEASURES[measure].kind === "reliability" ? "traffic" : "messages_per_robot",
     ...view,
   };
 }
@@ -86,6 +99,43 @@ type ChartContent = Omit<Figure, "subtitle" | "notes">;
 
 /** Stands in for a factor if too few options vary. */
 const NO_FACTOR: Factor = { name: "", levels: [""] };
+
+/** The percentages through which the curve of a single run passes. It bends most near both ends. */
+const CURVE_PERCENTAGES = new Set([
+  1, 2, 3, 5, 10, 15, 20, 30, 40, 50, 60, 70, 80, 85, 90, 95, 97, 98, 99,
+]);
+
+/** Adds the period of its costs to the name of each protocol, unless all have the same. */
+function withCostPeriods(summary: ExperimentSummary): ExperimentSummary {
+  if (costPeriods(summary).length < 2) return summary;
+  const names = new Map<string, string>();
+  const combinations = summary.combinations.map((row) => {
+    const protocol = `${row.levels["protocol"]} (${row.costPeriod.replace("-", " ")})`;
+    names.set(row.levels["protocol"]!, protocol);
+    return { ...row, levels: { ...row.levels, protocol } };
+  });
+  const factors = summary.factors.map((factor) =>
+    factor.name === "protocol"
+      ? { ...factor, levels: factor.levels.map((level) => names.get(level) ?? level) }
+      : factor,
+  );
+  return { ...summary, factors, combinations };
+}
+
+/** Says which runs a chart draws, or returns false if it draws all of them. */
+function describeSample(
+  { combinations, measure }: ExperimentSummary,
+  name: ChartName,
+): string | false {
+  const countOf = ({ coverageSampleMs, estimates }: CombinationSummary): number =>
+    name === "coverage"
+      ? coverageSampleMs.length
+      : (Object.values(estimates)[0]?.sample.length ?? Infinity);
+  const sampled = combinations.find((row) => countOf(row) < row.runs - row.statuses.failed);
+  if (sampled === undefined) return false;
+  if (countOf(sampled) === 0) return "There are too many combinations to draw single runs.";
+  return `The chart draws ${countOf(sampled)} of a combination's runs, at even ranks of ${name === "coverage" ? name : measure}. The means also include the others.`;
+}
 
 function measurementChart(summary: ExperimentSummary, view: ResolvedView): ChartContent {
   const { measure } = view;
@@ -108,7 +158,8 @@ function measurementChart(summary: ExperimentSummary, view: ResolvedView): Chart
         const value = color === along && estimate ? formatEstimate(estimate) : "";
         return [
           meanMark(row, [measure], [means[i]!], value),
-          ...interval(estimate, (y) => [xOf(row), y]),
+          ...interval(row, measure, (y) => [xOf(row), y]),
+          ...runDots(row, measure, () => xOf(row), 0.8 / (colors * modes)),
         ];
       }),
     ].map((mark) => ({ ...mark, dodge }));
@@ -117,7 +168,7 @@ function measurementChart(summary: ExperimentSummary, view: ResolvedView): Chart
     ...layout,
     title: titleOf(summary, [measure], along),
     x: factorAxis(along, view.isLogX),
-    y: measureAxis(measure, layout.panels, 1, view.isLogY),
+    y: measureAxis(summary, measure, layout.panels, 1, view.isLogY),
   };
 }
 
@@ -127,16 +178,17 @@ function coverageChart(summary: ExperimentSummary, view: ResolvedView): ChartCon
   const isLog = view.isLogX ?? needsLogScale(curves.map((times) => times.at(-1) ?? 0));
   const x = valueAxis("time (ms)", curves.flat(), isLog);
   const layout = arrange(summary, NO_FACTOR, color === NO_FACTOR ? along : color, (rows) =>
-    rows.map((row): FigureMark => {
+    rows.flatMap((row): FigureMark[] => {
       const { coverage, mode, runs, statuses } = row;
       if (statuses.failed === runs)
-        return { kind: "missing", points: [], label: formatCount(row, 0) };
-      return {
+        return [{ kind: "missing", points: [], label: formatCount(row, 0) }];
+      const mean: FigureMark = {
         kind: mode === "real" ? "dotted" : "line",
         points: coverageLine(coverage),
         tooltip: describeCombination(row),
         legend: `mean of the ${mode} runs that did not fail`,
       };
+      return [mean, ...runLines(row, summary.targetCoverage)];
     }),
   );
   const ticks = [0, 0.25, 0.5, 0.75, 1];
@@ -160,12 +212,30 @@ function coverageLine(coverage: readonly FigurePoint[]): FigurePoint[] {
   return points;
 }
 
+function runLines(
+  { coverage, coverageSampleMs, runs }: CombinationSummary,
+  targetCoverage: number,
+): FigureMark[] {
+  if (runs === 1 || coverage.length === 0) return [];
+  return coverageSampleMs.map((timesMs) => {
+    const points: FigurePoint[] = [[timesMs[0] ?? coverage[0]![0], 0]];
+    for (const [i, timeMs] of timesMs.entries())
+      if (CURVE_PERCENTAGES.has(i + 1) || i + 1 === timesMs.length)
+        points.push([timeMs, (i + 1) / 100]);
+    // A run that died out early would be invisible unless its curve continued at its final level.
+    const reached = timesMs.length / 100;
+    if (reached < targetCoverage) points.push([coverage.at(-1)![0], reached]);
+    return { kind: "run-line", points, legend: "one run" };
+  });
+}
+
 function costChart(summary: ExperimentSummary, view: ResolvedView): ChartContent {
   const { along, color } = assignFactors(summary, view);
   const isResidue = view.measure === "residue";
+  const isReliability = MEASURES[view.measure].kind === "reliability";
   const speed = view.measure.endsWith("time_ms") ? "time_ms" : "rounds";
-  const x = isResidue ? view.cost : speed;
-  const y = isResidue ? "residue" : view.cost;
+  const x = isReliability ? view.cost : speed;
+  const y = isReliability ? view.measure : view.cost;
   const names = shortLevels(along);
   const layout = arrange(summary, along, color, (rows) => {
     const means = rows.map(({ estimates }): FigurePoint => [
@@ -177,7 +247,7 @@ function costChart(summary: ExperimentSummary, view: ResolvedView): ChartContent
       row.predictions.residue ?? NaN,
     ]);
     return [
-      ...(x === "traffic" ? theoryLines(predicted) : []),
+      ...(isResidue && x === "traffic" ? theoryLines(predicted) : []),
       ...(along.numbers && rows[0]!.mode === "simulated" ? meanLines(means) : []),
       ...rows.flatMap((row, i) => {
         const point = means[i]!;
@@ -185,8 +255,9 @@ function costChart(summary: ExperimentSummary, view: ResolvedView): ChartContent
         if (point.includes(NaN)) return [meanMark(row, [y, x], [], `${along.name} ${name}`.trim())];
         return [
           meanMark(row, [y, x], [point], color === along ? "" : name),
-          ...interval(row.estimates[x], (value) => [value, point[1]]),
-          ...interval(row.estimates[y], (value) => [point[0], value]),
+          ...interval(row, x, (value) => [value, point[1]]),
+          ...interval(row, y, (value) => [point[0], value]),
+          ...runDots(row, y, (run) => row.estimates[x]!.sample[run] ?? NaN),
         ];
       }),
     ];
@@ -194,13 +265,13 @@ function costChart(summary: ExperimentSummary, view: ResolvedView): ChartContent
   return {
     ...layout,
     title: titleOf(summary, [y, x], along),
-    x: measureAxis(x, layout.panels, 0, view.isLogX),
-    y: measureAxis(y, layout.panels, 1, view.isLogY ?? (isResidue || undefined)),
+    x: measureAxis(summary, x, layout.panels, 0, view.isLogX),
+    y: measureAxis(summary, y, layout.panels, 1, view.isLogY ?? (isResidue || undefined)),
   };
 }
 
 function titleOf(summary: ExperimentSummary, measures: MeasureName[], along: Factor): string {
-  const names = measures.map((measure) => describeMeasure(measure, summary.targetCoverage));
+  const names = measures.map((measure) => describeMeasure(measure, summary));
   return names.join(" against ") + (along === NO_FACTOR ? "" : `, by ${along.name}`);
 }
 
@@ -272,12 +343,28 @@ function meanMark(
 }
 
 function interval(
-  estimate: MeanEstimate | undefined,
+  row: CombinationSummary,
+  measure: MeasureName,
   pointAt: (value: number) => FigurePoint,
 ): FigureMark[] {
-  if (!estimate?.margin) return [];
-  const points = [estimate.mean - estimate.margin, estimate.mean + estimate.margin].map(pointAt);
-  return [{ kind: "interval", points, legend: "95% confidence interval" }];
+  const ends = row.estimates[measure]?.interval;
+  if (!ends || ends[0] === ends[1]) return [];
+  const legend = `95% ${measure === "reached_all" ? "Wilson" : "confidence"} interval`;
+  return [{ kind: "interval", points: ends.map(pointAt), legend }];
+}
+
+/** @param xOf Returns the x of a run, given its index in the sample, or NaN if it has none. */
+function runDots(
+  row: CombinationSummary,
+  measure: MeasureName,
+  xOf: (run: number) => number,
+  jitter = 0,
+): FigureMark[] {
+  const points = (row.estimates[measure]?.sample ?? [])
+    .map((y, run): FigurePoint => [xOf(run), y ?? NaN])
+    .filter((point) => !point.includes(NaN));
+  if (row.runs === 1 || points.length === 0) return [];
+  return [{ kind: "run-dots", points, jitter, legend: "one run" }];
 }
 
 function meanLines(points: FigurePoint[]): FigureMark[] {
@@ -314,6 +401,7 @@ function factorAxis(factor: Factor, isLog: boolean | undefined): FigureAxis {
 }
 
 function measureAxis(
+  summary: ExperimentSummary,
   measure: MeasureName,
   panels: Figure["panels"],
   coordinate: 0 | 1,
@@ -321,7 +409,10 @@ function measureAxis(
 ): FigureAxis {
   const marks = panels.flatMap((panel) => panel.marks);
   const valuesOf = ({ points }: FigureMark): number[] => points.map((point) => point[coordinate]);
-  const means = marks.filter(({ kind }) => kind !== "interval").flatMap(valuesOf);
+  const means = marks
+    .filter((mark) => mark.kind !== "interval" && !isSingleRuns(mark))
+    .flatMap(valuesOf);
+  const runs = marks.filter(isSingleRuns).flatMap(valuesOf);
   // The interval of two or three runs can be so wide that making room for it would flatten the rest.
   const limit = 2 * means.reduce((max, mean) => (mean > max ? mean : max), 0);
   const ends = marks
@@ -330,8 +421,16 @@ function measureAxis(
     .flatMap(([low, high]) => [Math.max(low!, high! / 10), high!])
     .map((end) => Math.min(end, limit));
   // The title has room for the explanation in parentheses, but a small panel does not.
-  const label = MEASURES[measure].label.replace(/ \((?!ms).*/, "");
-  return valueAxis(label, [...means, ...ends], isLog ?? needsLogScale(means));
+  const { kind, label } = MEASURES[measure];
+  const text = (kind === "reliability" ? describeMeasure(measure, summary) : label).replace(
+    / \((?!ms).*/,
+    "",
+  );
+  const values = [...means, ...runs, ...ends];
+  // These fractions are read against their goal of 1, whereas a residue matters however small it is.
+  if (measure === "delivered" || measure === "reached_all")
+    return valueAxis(text, [...values, 1], isLog ?? false);
+  return valueAxis(text, values, isLog ?? needsLogScale(means));
 }
 
 function isCutOff(value: number, { domain }: FigureAxis): boolean {
@@ -348,16 +447,6 @@ function positionOf(factor: Factor, row: CombinationSummary): number {
 
 function levelNames(factor: Factor): string[] {
   return shortLevels(factor).map((level) => `${factor.name} ${level}`.trim());
-}
-
-/** Shortens file paths to as few final segments as keep the levels distinct. */
-function shortLevels({ levels }: Factor): readonly string[] {
-  const paths = levels.map((level) => level.split(/[/\\]/));
-  for (let count = 1; paths.some((path) => path.length > count); count++) {
-    const short = paths.map((path) => path.slice(-count).join("/"));
-    if (new Set(short).size === levels.length) return short;
-  }
-  return levels;
 }
 
 function formatCount({ mode, runs }: CombinationSummary, count: number): string {

@@ -16,7 +16,8 @@ const LINES = {
   // The line between means is faint, so that a theory that matches them remains visible.
   connector: { strokeWidth: 1.8, strokeOpacity: 0.5 },
   theory: { strokeWidth: 1.8, strokeDasharray: "5 6" },
-  interval: { strokeWidth: 1.2 },
+  interval: { strokeWidth: 1.5 },
+  "run-line": { strokeWidth: 0.8, strokeOpacity: 0.3 },
 } as const;
 
 const SYMBOLS = { simulated: "circle", real: "square", overloaded: "triangle" } as const;
@@ -34,12 +35,14 @@ export type FigurePoint = readonly [x: number, y: number];
 
 export interface FigureMark {
   /** A `missing` mark is a label above the plot area, at the x of its point if it has one. */
-  readonly kind: keyof typeof LINES | keyof typeof SYMBOLS | "missing";
+  readonly kind: keyof typeof LINES | keyof typeof SYMBOLS | "run-dots" | "missing";
   readonly points: readonly FigurePoint[];
   /** Index into {@linkcode Figure.colors}. Without one, the mark has the color of the text. */
   readonly color?: number;
   /** Horizontal offset that keeps series from hiding each other, from -0.5 to 0.5. */
   readonly dodge?: number;
+  /** Width over which the points are spread so that equal values stay visible, in the unit of `dodge`. */
+  readonly jitter?: number;
   /** Draws a symbol hollow, and its label even if there is no room. */
   readonly isPartial?: boolean;
   readonly label?: string;
@@ -70,6 +73,9 @@ const MARGIN_LEFT = 68;
 const INSET = 18;
 const PANEL_WIDTH_MIN = 280;
 const FILE_WIDTH = 900;
+
+/** The fractional parts of its multiples fill an interval evenly, however many there are. */
+const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 
 /** Returns a figure as an SVG file that follows the reader's color scheme. */
 export function figureFile(figure: Figure, document: Document): string {
@@ -116,6 +122,11 @@ export function figureSvg(figure: Figure, document: Document, width: number): st
   const size = `width="${width}" height="${height}"`;
   return `<svg xmlns="http://www.w3.org/2000/svg" class="figure" viewBox="0 0 ${width} ${height}" ${size} role="img" aria-label="${escapeText(figure.title)}">
 <rect class="background" ${size}/>\n${parts.join("\n")}\n</svg>`;
+}
+
+/** Checks whether a mark shows individual runs instead of a statistic. */
+export function isSingleRuns({ kind }: FigureMark): boolean {
+  return kind === "run-dots" || kind === "run-line";
 }
 
 function paragraph(lines: string[], width: number, options?: Plot.TextOptions): Plot.PlotOptions {
@@ -194,19 +205,23 @@ function panelPlot(
   const tickWidth = Math.max(...x.ticks.map(([, text]) => text.length)) * CHARACTER_WIDTH;
   const isRotated = isCategorical && tickWidth > step;
   const marginBottom = 54 + (isRotated ? Math.round(tickWidth) : 0);
-  const dodgeWidth = isCategorical ? Math.min(0.6 * step, 120) : Math.min(0.25 * step, INSET);
-  const place = ({ points, dodge = 0 }: FigureMark): FigurePoint[] =>
-    points.map((point) => [toX(point[0]) + dodge * dodgeWidth, toY(point[1])]);
+  const dodgeWidth = isCategorical ? Math.min(0.6 * step, 120) : Math.min(0.35 * step, 1.5 * INSET);
+  const place = ({ points, dodge = 0, jitter = 0 }: FigureMark): FigurePoint[] =>
+    points.map((point, i) => {
+      const offset = dodge + jitter * (((0.5 + i * GOLDEN_RATIO) % 1) - 0.5);
+      return [toX(point[0]) + offset * dodgeWidth, toY(point[1])];
+    });
   const xTicks = spacedTicks(x, toX, isCategorical ? 0 : tickWidth + 4);
   const yTicks = spacedTicks(y, toY, LINE_HEIGHT);
-  // Symbols come last, so that no line covers them.
+  // Single runs come first and symbols last, so that nothing covers a mean.
   const symbols = marks.filter(({ kind }) => kind in SYMBOLS);
-  const drawn = [...marks.filter(({ kind }) => kind in LINES), ...symbols];
+  const lines = marks.filter((mark) => mark.kind in LINES && !isSingleRuns(mark));
+  const drawn = [...marks.filter(isSingleRuns), ...lines, ...symbols];
   const placeLabel = labelPlacer(symbols.flatMap(place), top - LINE_HEIGHT, width, bottom);
   const label = (mark: FigureMark, point: FigurePoint | undefined): Plot.Markish =>
     point &&
     Plot.text(
-      [[Math.min(point[0], width - (mark.label!.length * CHARACTER_WIDTH) / 2), point[1]]],
+      [[Math.min(point[0], right - (mark.label!.length * CHARACTER_WIDTH) / 2), point[1]]],
       {
         ...markOptions(mark, "label"),
         text: [mark.label],
@@ -319,6 +334,13 @@ function draw(
   const { kind, isPartial } = mark;
   const stroke = colorOf(figure, mark);
   const options = { ...markOptions(mark, isPartial ? `${kind} partial` : kind), stroke };
+  if (kind === "run-dots")
+    return Plot.dot(points, {
+      ...markOptions(mark, kind),
+      r: 1.8,
+      fill: stroke,
+      fillOpacity: 0.35,
+    });
   if (kind in SYMBOLS)
     return Plot.dot(points, {
       ...options,

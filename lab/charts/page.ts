@@ -9,18 +9,18 @@ import { dataElement, renderDocument } from "../../ui/web/page.ts";
 import { loadPageScript } from "../../ui/web/page_script.ts";
 import {
   type CombinationSummary,
-  costColumn,
+  costPeriods,
   describeMeasure,
   type ExperimentSummary,
+  explainCosts,
   formatEstimate,
+  MEASURE_NAMES,
   type MeasureName,
   MEASURES,
 } from "./summary.ts";
 import { FIGURE_STYLE } from "./theme.ts";
-import { COST_NAMES } from "../../lib/gossip/measurements.ts";
 
-const MEASURE_NAMES = Object.keys(MEASURES) as MeasureName[];
-const COSTS = [...COST_NAMES.map(costColumn), "traffic"] as const;
+const COSTS = MEASURE_NAMES.filter((name) => MEASURES[name].kind === "cost");
 
 const STYLE = `${FIGURE_STYLE}
 p, li { overflow-wrap: anywhere }
@@ -34,7 +34,7 @@ th { vertical-align: bottom }
 
 /** Returns a self-contained HTML page with the charts and the table of an experiment. */
 export async function renderExperimentPage(summary: ExperimentSummary): Promise<string> {
-  const { command, settings, warnings, theoryNotes, combinations, targetCoverage } = summary;
+  const { command, settings, warnings, theoryNotes, combinations, hasPermanentCrashes } = summary;
   const factors = summary.factors.map(({ name }) => name);
   const runs = pluralize(
     combinations.reduce((sum, row) => sum + row.runs, 0),
@@ -42,7 +42,7 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
   );
   const title =
     factors.length === 0 ? runs : `${runs}, varying ${new Intl.ListFormat("en").format(factors)}`;
-  const describe = (name: MeasureName): string => describeMeasure(name, targetCoverage);
+  const describe = (name: MeasureName): string => describeMeasure(name, summary);
   // With a target of 99%, `rounds` and `p99_rounds` are the same measurement, so list only one.
   const measures = [summary.measure, ...MEASURE_NAMES].filter(
     (name, i, all) => all.map(describe).indexOf(describe(name)) === i,
@@ -79,15 +79,15 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
       ${chartSection("cost", "Cost", [select("Cost", "cost", COSTS, describe), logX, logY])}
       <h2>All combinations</h2>
       <p class="hint">
-        Each value is a mean with its 95% confidence interval. If only some runs have a value, their
-        count follows it.
+        Each value is a mean with its 95% confidence interval, which is Wilson's for a probability.
+        If only some runs have a value, their count follows it. ${explainCosts(summary)}
       </p>
       <div class="wide" tabindex="0">
         <table>
           <tr>
-            ${[...factors, "runs", "status", ...measures.map(describe)].map((text) => html`<th>${text}</th>`)}
+            ${[...factors, ...(hasPermanentCrashes ? ["survivors"] : []), "runs", "status", ...measures.map(describe)].map((text) => html`<th>${text}</th>`)}
           </tr>
-          ${combinations.map((row) => tableRow(row, factors, measures))}
+          ${combinations.map((row) => tableRow(row, summary, measures))}
         </table>
       </div>
     </main>`,
@@ -117,7 +117,12 @@ function select<T extends string>(
   >`;
 }
 
-function tableRow(row: CombinationSummary, factors: string[], measures: MeasureName[]): Html {
+function tableRow(
+  row: CombinationSummary,
+  summary: ExperimentSummary,
+  measures: MeasureName[],
+): Html {
+  const period = costPeriods(summary).length > 1 && ` ${row.costPeriod.replace("-", " ")}`;
   const status = Object.entries({ ...row.statuses, overloaded: row.runsOverloaded })
     .filter(([, count]) => count > 0)
     .map(([name, count]) => `${count} ${name.replace("-", " ")}`)
@@ -128,16 +133,18 @@ function tableRow(row: CombinationSummary, factors: string[], measures: MeasureN
     const runs = estimate?.runs ?? 0;
     return [
       estimate && formatEstimate(estimate),
+      estimate && MEASURES[name].kind === "cost" && period,
       runs < row.runs && html` <strong>(${runs}/${row.runs})</strong>`,
     ];
   });
   const values = [
+    ...(summary.hasPermanentCrashes ? [row.survivors?.toLocaleString("en-US")] : []),
     `${row.runs} ${row.mode}`,
     isClean ? status : html`<strong>${status}</strong>`,
     ...estimates,
   ];
   return html`<tr>
-    ${factors.map((name) => html`<td>${row.levels[name]}</td>`)}
+    ${summary.factors.map(({ name }) => html`<td>${row.levels[name]}</td>`)}
     ${values.map((value) => html`<td class="value">${value}</td>`)}
   </tr>`;
 }

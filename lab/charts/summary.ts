@@ -7,36 +7,57 @@ import { COST_NAMES, type CostName, COSTS } from "../../lib/gossip/measurements.
 import type { RunMode } from "../../robots/settings.ts";
 
 /**
- * The measurements of a run, by their column in the CSV file. Those with `isAtTarget` are read when
- * the run reaches its target coverage, so a run that does not converge has none of them.
+ * The measurements of a run, by their column in the CSV file. Each has one of these kinds:
+ *
+ * - `speed` is read at the target coverage, so a run that does not converge lacks it.
+ * - `cost` covers the {@linkcode CostPeriod} of the run's protocol.
+ * - `reliability` is a fraction that says how far gossip got. A run lacks it if it ended at a target
+ *   below full coverage.
+ * - `milestone` is read at a fixed coverage.
  */
 export const MEASURES = {
-  rounds: { label: "rounds", isAtTarget: true },
-  time_ms: { label: "time (ms)", isAtTarget: true },
+  rounds: { label: "rounds", kind: "speed" },
+  time_ms: { label: "time (ms)", kind: "speed" },
   ...(Object.fromEntries(
     COST_NAMES.map((name) => [
       costColumn(name),
-      { label: `${COSTS[name].label} per robot`, isAtTarget: true },
+      { label: `${COSTS[name].label} per robot`, kind: "cost" },
     ]),
-  ) as Record<SnakeCase<CostName>, { label: string; isAtTarget: boolean }>),
-  traffic: { label: "traffic (messages with words, per robot)", isAtTarget: false },
-  residue: { label: "residue (fraction of robots that never had the secret)", isAtTarget: false },
-  p50_rounds: { label: "rounds to 50% coverage", isAtTarget: false },
-  p90_rounds: { label: "rounds to 90% coverage", isAtTarget: false },
-  p99_rounds: { label: "rounds to 99% coverage", isAtTarget: false },
-  p50_time_ms: { label: "time (ms) to 50% coverage", isAtTarget: false },
-  p90_time_ms: { label: "time (ms) to 90% coverage", isAtTarget: false },
-  p99_time_ms: { label: "time (ms) to 99% coverage", isAtTarget: false },
+  ) as Record<SnakeCase<CostName>, { label: string; kind: "cost" }>),
+  traffic: { label: "traffic (messages with words, per robot)", kind: "cost" },
+  residue: {
+    label: "residue (fraction of survivors that never had the secret)",
+    kind: "reliability",
+  },
+  delivered: {
+    label: "delivered (fraction of all deliveries to survivors)",
+    kind: "reliability",
+  },
+  reached_all: { label: "probability of reaching every survivor", kind: "reliability" },
+  p50_rounds: { label: "rounds to 50% coverage", kind: "milestone" },
+  p90_rounds: { label: "rounds to 90% coverage", kind: "milestone" },
+  p99_rounds: { label: "rounds to 99% coverage", kind: "milestone" },
+  p50_time_ms: { label: "time (ms) to 50% coverage", kind: "milestone" },
+  p90_time_ms: { label: "time (ms) to 90% coverage", kind: "milestone" },
+  p99_time_ms: { label: "time (ms) to 99% coverage", kind: "milestone" },
 } as const;
 
 export type MeasureName = keyof typeof MEASURES;
+
+export const MEASURE_NAMES = Object.keys(MEASURES) as MeasureName[];
 
 type SnakeCase<Name> = Name extends `${infer First}${infer Rest}`
   ? `${First extends Lowercase<First> ? "" : "_"}${Lowercase<First>}${SnakeCase<Rest>}`
   : "";
 
 /** Whether a run reached the experiment's target coverage, or else why not. A win does not count. */
-export type RowStatus = "converged" | "died-out" | "timed-out" | "failed";
+export type RowStatus = "converged" | "died-out" | "disconnected" | "timed-out" | "failed";
+
+/**
+ * The part of a run that its costs cover. A protocol that promises convergence may never stop, so it
+ * is charged until the target coverage. Any other is charged for all that it sent.
+ */
+export type CostPeriod = "to-converge" | "total";
 
 /** An option, or a parameter of a protocol or topology, that has several values. */
 export interface Factor {
@@ -52,8 +73,18 @@ export interface Factor {
 export interface MeanEstimate {
   readonly runs: number;
   readonly mean: number;
-  /** Half the width of the 95% confidence interval (Student's t), or null for a single run. */
+  /** The margin of error at 95% confidence (Student's t). Null for one run, and for `reached_all`. */
   readonly margin: number | null;
+  /**
+   * The 95% confidence interval, or null if there is none. For `reached_all`, it is Wilson's score
+   * interval. Otherwise, it is the part of `mean ± margin` in which the measurement can lie.
+   */
+  readonly interval: readonly [low: number, high: number] | null;
+  /**
+   * The values of the runs that the charts draw, with null for a run that has none. All estimates of
+   * a combination list the same runs in the same order.
+   */
+  readonly sample: readonly (number | null)[];
 }
 
 /** The finished runs of one combination, either simulated or real. There is at least one. */
@@ -65,6 +96,9 @@ export interface CombinationSummary {
   readonly statuses: Readonly<Record<RowStatus, number>>;
   /** Number of real runs in which the machine could not keep up. The means include them. */
   readonly runsOverloaded: number;
+  /** Mean number of robots that do not crash for good. Absent if every run failed. */
+  readonly survivors?: number | undefined;
+  readonly costPeriod: CostPeriod;
   /** A measurement that no run has is absent. */
   readonly estimates: Partial<Record<MeasureName, MeanEstimate>>;
   /** The values that theory predicts. Only simulated combinations that meet its assumptions have any. */
@@ -74,6 +108,8 @@ export interface CombinationSummary {
    * It has up to 101 points in chronological order, and is 0 before the first.
    */
   readonly coverage: readonly (readonly [timeMs: number, fraction: number])[];
+  /** For each run that the coverage chart draws, the times at which it reached 1%, 2% and so on. */
+  readonly coverageSampleMs: readonly (readonly number[])[];
 }
 
 export interface ExperimentSummary {
@@ -81,9 +117,11 @@ export interface ExperimentSummary {
   readonly command: string;
   /** The settings that all combinations share, such as `1,000 robots` and `topology grid`. */
   readonly settings: readonly string[];
-  /** The fraction of the robots that must have the secret at once: 0.5, 0.9, 0.99 or 1. */
+  /** The fraction of the survivors that must have the secret at once: 0.5, 0.9, 0.99 or 1. */
   readonly targetCoverage: number;
-  /** The measurement that the user chose. */
+  /** Whether robots crash for good in any combination. */
+  readonly hasPermanentCrashes: boolean;
+  /** The measurement to show first. */
   readonly measure: MeasureName;
   /** In the order of the command line. It is empty if nothing varies. */
   readonly factors: readonly Factor[];
@@ -100,18 +138,63 @@ export function costColumn(name: CostName): SnakeCase<CostName> {
   return name.replaceAll(/[A-Z]/g, "_$&").toLowerCase() as SnakeCase<CostName>;
 }
 
-/** Describes a measurement for an axis or a heading: `rounds to 99% coverage`. */
-export function describeMeasure(name: MeasureName, targetCoverage: number): string {
-  const { label, isAtTarget } = MEASURES[name];
-  if (!isAtTarget) return label;
-  return `${label} to ${targetCoverage === 1 ? "converge" : `${100 * targetCoverage}% coverage`}`;
+/** Describes a measurement for a heading: `rounds to 99% coverage`. */
+export function describeMeasure(name: MeasureName, summary: ExperimentSummary): string {
+  const { targetCoverage, hasPermanentCrashes } = summary;
+  const { label, kind } = MEASURES[name];
+  const toTarget = targetCoverage === 1 ? "to converge" : `to ${100 * targetCoverage}% coverage`;
+  if (kind === "speed") return `${label} ${toTarget}`;
+  if (kind !== "cost") return hasPermanentCrashes ? label : label.replace("survivor", "robot");
+  const periods = costPeriods(summary).map((period) =>
+    period === "total" ? "in total" : toTarget,
+  );
+  return `${label} ${periods.join(" or ")}`.trim();
 }
 
-/** Formats an estimate with three or more significant digits, and the same decimals: `9.42 ± 0.31`. */
-export function formatEstimate({ mean, margin }: MeanEstimate): string {
-  const decimals = mean === 0 ? 0 : Math.max(0, 2 - Math.floor(Math.log10(mean)));
-  const digits = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
-  return (margin === null ? [mean] : [mean, margin])
-    .map((value) => value.toLocaleString("en-US", digits))
-    .join(" ± ");
+/** Returns the distinct periods that the costs of an experiment cover. */
+export function costPeriods({ combinations }: ExperimentSummary): CostPeriod[] {
+  return [...new Set(combinations.map(({ costPeriod }) => costPeriod))].sort();
 }
+
+/** Returns a sentence that says what the costs of an experiment include. */
+export function explainCosts(summary: ExperimentSummary): string {
+  const periods = costPeriods(summary);
+  const start = `Costs are per ${summary.hasPermanentCrashes ? "survivor" : "robot"}`;
+  if (periods.length > 1)
+    return `${start}: "total" counts until gossip stopped, and "to converge" only until the run converged.`;
+  return `${start}, ${periods[0] === "total" ? "in total until gossip stopped" : "until the run converged"}.`;
+}
+
+/** Formats an estimate as `9.42 ± 0.31`, or as `0.900 [0.596, 0.982]` if its interval is asymmetric. */
+export function formatEstimate({ mean, margin, interval }: MeanEstimate): string {
+  if (interval === null) return formatValue(mean);
+  const [low, high] = interval;
+  if (margin !== null && low === mean - margin && high === mean + margin)
+    return `${formatValue(mean)} ± ${formatValue(margin, mean)}`;
+  const scale = mean === 0 ? high : mean === 1 && low > 0 ? low : mean;
+  return `${formatValue(mean, scale)} [${formatValue(low, scale)}, ${formatValue(high, scale)}]`;
+}
+
+/** Formats a value with the decimals that give `scale` three or more significant digits. */
+export function formatValue(value: number, scale = value): string {
+  let decimals = scale === 0 ? 0 : Math.max(0, 2 - Math.floor(Math.log10(scale)));
+  // Rounding a fraction up to 1 would hide that some robots were missed.
+  while (scale < 1 - ROUNDING_ERROR && Number(scale.toFixed(decimals)) === 1) decimals += 1;
+  return value.toLocaleString("en-US", {
+    minimumFractionDigits: decimals,
+    maximumFractionDigits: decimals,
+  });
+}
+
+/** Shortens file paths to as few final segments as keep the levels distinct. */
+export function shortLevels({ levels }: Factor): readonly string[] {
+  const paths = levels.map((level) => level.split(/[/\\]/));
+  for (let count = 1; paths.some((path) => path.length > count); count++) {
+    const short = paths.map((path) => path.slice(-count).join("/"));
+    if (new Set(short).size === levels.length) return short;
+  }
+  return levels;
+}
+
+/** A mean that is closer than this to 1 differs from it only through floating-point arithmetic. */
+const ROUNDING_ERROR = 1e-12;

@@ -7,6 +7,7 @@ import { hasOwnSecret } from "../../coordinator/settings/resolve.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import type { SettingValues } from "../../robots/settings.ts";
+import type { CostPeriod } from "../charts/summary.ts";
 import type { SimulationPlan } from "../sweep/plan.ts";
 
 /** Where the real runs of an experiment take place, and how many there are. */
@@ -66,4 +67,9 @@ export function checkCombination<T>(levels: Combination["levels"], check: () => 
 /** Checks whether a run ends at its target coverage. Otherwise, it lasts until gossip stops. */
 export function endsAtTarget({ simulation }: Combination): boolean {
   return simulation.series.base.protocol.promisesConvergence;
+}
+
+/** Returns the part of a combination's runs that their costs cover. */
+export function costPeriodOf(combination: Combination): CostPeriod {
+  return endsAtTarget(combination) ? "to-converge" : "total";
 }

@@ -203,10 +203,11 @@ function simulatedSettings(
   return settings;
 }
 
-/** Checks for a fault that has an effect. The number of duplicates has none by itself. */
+/** Checks for a fault that has an effect. Two settings only adjust another fault. */
 function hasFaults(settings: SettingValues): boolean {
   return Object.entries(settings).some(
-    ([name, value]) => Boolean(value) && isFaultSetting(name) && name !== "duplicateCount",
+    ([name, value]) =>
+      Boolean(value) && isFaultSetting(name) && !["duplicateCount", "crashAtMs"].includes(name),
   );
 }
 

@@ -223,10 +223,6 @@ export class RealRunner implements ExperimentRunner {
       );
     if (result.restarts + result.down.length > 0 && tally.processFaults.size === 0)
       return failedRow("robots crashed or moved to another host, although no fault caused it");
-    // Real robots cannot be stopped at an exact moment, so their traffic counts only if it has ended.
-    const hasTrafficEnded =
-      hasDiedOut || (ending.kind === "won" && !tally.isCutShort && result.restarts === 0);
-    const isComparable = hasTrafficEnded && (coverage === 1 || !endsAtTarget(combination));
     const details = {
       coverageMs: coverageTimes(tally.samples(), { robots, startedAtMs }),
       neverFired,
@@ -236,7 +232,6 @@ export class RealRunner implements ExperimentRunner {
         ...warnings,
       ],
     };
-    const row = rowOf(result, details, combination, coverage);
-    return isComparable ? row : { ...row, values: { ...row.values, traffic: undefined } };
+    return rowOf(result, details, combination, coverage);
   }
 }

@@ -14,11 +14,11 @@ import {
   type CombinationSummary,
   costColumn,
   type MeasureName,
-  MEASURES,
+  MEASURE_NAMES,
   type RowStatus,
 } from "../charts/summary.ts";
 import { readText } from "../../lib/platform/read_input.ts";
-import { type Combination, endsAtTarget } from "./combination.ts";
+import { type Combination, costPeriodOf, endsAtTarget } from "./combination.ts";
 import type { SettingValues } from "../../robots/settings.ts";
 import type { RobotSeries } from "../simulator/series.ts";
 import { COST_NAMES } from "../../lib/gossip/measurements.ts";
@@ -29,8 +29,10 @@ export const HASHED_DIRECTORIES = ["coordinator", "lab", "lib", "proto", "robots
 /** The result of one run. */
 export interface ExperimentRow {
   readonly status: RowStatus;
+  /** Number of robots that do not crash for good. Absent if the run failed. */
+  readonly survivors?: number;
   readonly values: Partial<Record<MeasureName, number | undefined>>;
-  /** The times at which each percentage of the robots first had the secret. */
+  /** The times at which each percentage of the survivors first had the secret. */
   readonly coverageMs: readonly number[];
   /** Why the run failed, or what else limits the meaning of its values. */
   readonly notes: readonly string[];
@@ -75,7 +77,7 @@ const JOURNAL_HEADER = '{"format":"hearsay-experiment"}\n';
 
 /** Reads the result of a real or simulated run at the experiment's target coverage. */
 export function rowOf(
-  { ending, measurements, diedOut, payloadMessages }: GossipResult,
+  { ending, measurements, diedOut, hasStopped }: GossipResult,
   details: Pick<ExperimentRow, "coverageMs" | "notes"> & { readonly neverFired: readonly string[] },
   combination: Combination,
   targetCoverage: number,
@@ -87,10 +89,16 @@ export function rowOf(
   const values: ExperimentRow["values"] = {
     rounds: reading?.rounds,
     time_ms: reading?.timeMs,
-    traffic: payloadMessages / combination.simulation.series.base.robots,
-    residue: coverageMax === 1 ? measurements.residue : undefined,
+    ...(coverageMax === 1 && {
+      residue: measurements.residue,
+      delivered: measurements.delivered ?? undefined,
+      reached_all: Number(measurements.residue === 0),
+    }),
   };
-  for (const name of COST_NAMES) values[costColumn(name)] = reading?.[name];
+  const totals = hasStopped ? measurements.end : null;
+  const costs = endsAtTarget(combination) ? reading : totals;
+  for (const name of COST_NAMES) values[costColumn(name)] = costs?.[name];
+  values.traffic = costs?.traffic;
   for (const [coverage, name] of TARGET_READINGS) {
     if (name === "all" || coverage > coverageMax) break;
     values[`${name}_rounds`] = measurements[name]?.rounds;
@@ -104,10 +112,13 @@ export function rowOf(
     notes.push(
       "every robot got the secret, but crashes left too few with it at once; try a lower --coverage",
     );
-  if (!reading && diedOut && endsAtTarget(combination))
+  const stoppedStatus = diedOut && (diedOut.components === undefined ? "died-out" : "disconnected");
+  const status = reading ? "converged" : (stoppedStatus ?? UNCONVERGED_STATUSES[ending.kind]);
+  if (status === "died-out" && endsAtTarget(combination))
     notes.push(`${combination.simulation.series.base.protocol.name} broke its promise to converge`);
   return {
-    status: reading ? "converged" : diedOut ? "died-out" : UNCONVERGED_STATUSES[ending.kind],
+    status,
+    survivors: measurements.survivors,
     values,
     coverageMs: details.coverageMs.slice(0, 100 * coverageMax),
     notes,
@@ -206,7 +217,6 @@ export function csvText(
   journal: RowJournal,
   targetCoverage: number,
 ): string {
-  const measures = Object.keys(MEASURES) as MeasureName[];
   const settings = Object.keys(batches[0]!.combination.cells);
   const header = [
     ...settings,
@@ -215,7 +225,9 @@ export function csvText(
     "seed",
     "status",
     "overload",
-    ...measures,
+    "survivors",
+    "cost_period",
+    ...MEASURE_NAMES,
     "note",
     "directory",
     "command",
@@ -223,14 +235,16 @@ export function csvText(
   const records = batches.flatMap((batch) =>
     journal
       .rowsOf(batch)
-      .map(({ seed, status, values, notes, overload, directory, repeatTimeoutMs }) => [
+      .map(({ seed, status, survivors, values, notes, overload, directory, repeatTimeoutMs }) => [
         ...Object.values(batch.combination.cells),
         targetCoverage,
         batch.mode,
         seed,
         status,
         overload,
-        ...measures.map((name) => values[name]),
+        survivors,
+        costPeriodOf(batch.combination),
+        ...MEASURE_NAMES.map((name) => values[name]),
         notes.join("; "),
         directory,
         `${batch.command} --seed ${seed}${repeatTimeoutMs ? ` --timeout ${durationArgument(repeatTimeoutMs)}` : ""}`,

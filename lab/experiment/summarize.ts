@@ -1,5 +1,5 @@
 /**
- * Computes the means and confidence intervals of an experiment's rows.
+ * Summarizes an experiment's rows: their estimates, the runs to draw, and the warnings.
  *
  * @module
  */
@@ -9,10 +9,12 @@ import { PARAMETER_START } from "../../lib/gossip/parameters.ts";
 import {
   type CombinationSummary,
   type ExperimentSummary,
-  type MeanEstimate,
+  MEASURE_NAMES,
   type MeasureName,
   MEASURES,
 } from "../charts/summary.ts";
+import { costPeriodOf } from "./combination.ts";
+import { estimateMean, estimateProbability } from "./estimates.ts";
 import { hideSecret } from "../sweep/plan.ts";
 import type { ExperimentRow, RowJournal, RunBatch } from "./rows.ts";
 import {
@@ -22,86 +24,112 @@ import {
   type SettingName,
 } from "../../robots/settings.ts";
 
-const CONFIDENCE = 0.95;
+/**
+ * The most runs that a chart draws as dots or as curves, for one combination and for all of them.
+ * More would hide each other, and these limits keep their part of an SVG file to about 100 kB.
+ */
+const DOTS_MAX = { each: 100, all: 2000 };
+const CURVES_MAX = { each: 20, all: 240 };
 
 /** Number of different notes that the warnings repeat. The CSV file has all of them. */
 const NOTES_MAX = 5;
 
+/** @param chosenMeasure The measurement to show first. By default, it depends on the results. */
 export function summarize(
   batches: readonly RunBatch[],
   journal: RowJournal,
-  head: Pick<ExperimentSummary, "command" | "targetCoverage" | "measure" | "factors">,
+  head: Pick<ExperimentSummary, "command" | "targetCoverage" | "factors">,
+  chosenMeasure?: MeasureName,
 ): ExperimentSummary {
+  const hasPermanentCrashes = batches.some(({ combination }) =>
+    combination.simulation.series.base.plan.rules.some(({ kind }) => kind === "crash-stop"),
+  );
+  // If survivors are missed, the rounds describe only the lucky runs, or none at all.
+  const missesSurvivors =
+    hasPermanentCrashes &&
+    head.targetCoverage === 1 &&
+    batches.some((batch) => journal.rowsOf(batch).some(({ values }) => values.reached_all === 0));
+  const measure = chosenMeasure ?? (missesSurvivors ? "delivered" : "rounds");
   const theoryNotes = new Set<string>();
   const combinations = batches.flatMap((batch) => {
     const { combination, mode } = batch;
     const rows = journal.rowsOf(batch);
     if (rows.length === 0) return [];
-    const totals = summarizeRows(rows);
+    const totals = summarizeRows(rows, measure, batches.length);
     const { base } = combination.simulation.series;
     const prediction =
       mode === "simulated"
         ? predict(base, head.targetCoverage, totals.estimates.traffic?.mean)
         : undefined;
     if (mode === "simulated") theoryNotes.add(prediction?.source ?? THEORY_SCOPE);
-    return [{ levels: combination.levels, mode, ...totals, predictions: prediction?.values ?? {} }];
+    return [
+      {
+        levels: combination.levels,
+        mode,
+        costPeriod: costPeriodOf(combination),
+        ...totals,
+        predictions: prediction?.values ?? {},
+      },
+    ];
   });
   return {
     ...head,
+    hasPermanentCrashes,
+    measure,
     settings: describeSettings(batches),
     combinations,
-    warnings: describeProblems(batches, journal, head.measure),
+    warnings: describeProblems(batches, journal, measure),
     theoryNotes: [...theoryNotes],
   };
 }
 
-/** Returns the mean of at least one value, with its confidence interval. */
-function estimateMean(values: readonly number[]): MeanEstimate {
-  const runs = values.length;
-  const mean = values.reduce((sum, value) => sum + value, 0) / runs;
-  if (runs === 1) return { runs, mean, margin: null };
-  const variance = values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / (runs - 1);
-  return { runs, mean, margin: criticalT(runs - 1) * Math.sqrt(variance / runs) };
-}
-
-/**
- * Returns the two-sided critical value of Student's t distribution, by bisection on the exact series
- * of Abramowitz and Stegun, formulas 26.7.3 and 26.7.4.
- */
-function criticalT(degreesOfFreedom: number): number {
-  const parity = degreesOfFreedom % 2;
-  let angle = Math.PI / 4;
-  for (let step = angle / 2; step > Number.EPSILON; step /= 2) {
-    const cosine = Math.cos(angle);
-    let term = Math.sin(angle) * cosine ** parity;
-    let sum = 0;
-    for (let power = parity; power <= degreesOfFreedom - 2; power += 2) {
-      sum += term;
-      term *= (cosine * cosine * (power + 1)) / (power + 2);
-    }
-    const probability = parity === 0 ? sum : (2 / Math.PI) * (angle + sum);
-    angle += probability < CONFIDENCE ? step : -step;
-  }
-  return Math.sqrt(degreesOfFreedom) * Math.tan(angle);
-}
-
 function summarizeRows(
   rows: readonly ExperimentRow[],
-): Omit<CombinationSummary, "levels" | "mode" | "predictions"> {
-  const statuses = { converged: 0, "died-out": 0, "timed-out": 0, failed: 0 };
+  measure: MeasureName,
+  batchCount: number,
+): Omit<CombinationSummary, "levels" | "mode" | "costPeriod" | "predictions"> {
+  const statuses = { converged: 0, "died-out": 0, disconnected: 0, "timed-out": 0, failed: 0 };
   for (const { status } of rows) statuses[status] += 1;
+  const measured = rows.filter(({ status }) => status !== "failed");
+  const countOf = ({ each, all }: typeof DOTS_MAX): number =>
+    Math.min(each, Math.floor(all / batchCount));
+  const byCoverage = measured.toSorted(
+    ({ coverageMs: a }, { coverageMs: b }) =>
+      a.length - b.length || (b.at(-1) ?? 0) - (a.at(-1) ?? 0),
+  );
+  const byMeasure = byCoverage.toSorted(
+    (a, b) => (a.values[measure] ?? -1) - (b.values[measure] ?? -1),
+  );
+  const drawn = evenlySpaced(byMeasure, countOf(DOTS_MAX));
   const estimates: CombinationSummary["estimates"] = {};
-  for (const name of Object.keys(MEASURES) as MeasureName[]) {
+  for (const name of MEASURE_NAMES) {
     const values = rows.flatMap((row) => row.values[name] ?? []);
-    if (values.length > 0) estimates[name] = estimateMean(values);
+    if (values.length === 0) continue;
+    const valueMax = MEASURES[name].kind === "reliability" ? 1 : Infinity;
+    estimates[name] = {
+      ...(name === "reached_all" ? estimateProbability(values) : estimateMean(values, valueMax)),
+      sample: drawn.map((row) => row.values[name] ?? null),
+    };
   }
+  const survivors = rows.flatMap((row) => row.survivors ?? []);
   return {
     runs: rows.length,
     statuses,
     runsOverloaded: rows.filter(({ overload }) => overload).length,
+    survivors: survivors.length > 0 ? estimateMean(survivors).mean : undefined,
     estimates,
-    coverage: meanCoverage(rows.filter(({ status }) => status !== "failed")),
+    coverage: meanCoverage(measured),
+    coverageSampleMs: evenlySpaced(byCoverage, countOf(CURVES_MAX)).map((row) => row.coverageMs),
   };
+}
+
+/** Picks up to `count` items at even ranks, which preserves a distribution's shape and its extremes. */
+function evenlySpaced<T>(sorted: readonly T[], count: number): readonly T[] {
+  if (sorted.length <= count) return sorted;
+  return Array.from({ length: count }, (_, i) => {
+    const quantile = count === 1 ? 0.5 : i / (count - 1);
+    return sorted[Math.round(quantile * (sorted.length - 1))]!;
+  });
 }
 
 /** Each time in a row adds one percent to that run, so one time per run adds one to the mean. */
@@ -149,11 +177,13 @@ function describeProblems(
   const share = (part: number, whole = rows.length): string =>
     `${formatThousands(part)} of ${pluralize(whole, "run")}`;
   const overloaded = rows.filter(({ overload }) => overload).length;
-  const causes = ["died-out", "timed-out", "failed"]
+  const causes = ["died-out", "disconnected", "timed-out", "failed"]
     .filter((status) => count(status) > 0)
     .map((status) => `${formatThousands(count(status))} ${status.replace("-", " ")}`);
-  // A study of the residue expects gossip to die out. If it always does, no mean omits a run.
-  const isExpected = measure === "residue" && count("died-out") === rows.length;
+  // A study of reliability expects gossip to miss robots. If it always does, no mean omits a run.
+  const isExpected =
+    MEASURES[measure].kind === "reliability" &&
+    count("died-out") + count("disconnected") === rows.length;
   const failedFirst = rows.toSorted(
     (a, b) => Number(b.status === "failed") - Number(a.status === "failed"),
   );
@@ -168,7 +198,7 @@ function describeProblems(
       `The experiment was interrupted after ${share(rows.length, planned)}. To resume it, repeat its command without --again.`,
     causes.length > 0 &&
       !isExpected &&
-      `${share(rows.length - count("converged"))} did not converge: ${causes.join(", ")}. Such runs have no rounds, time or messages to converge, so those means omit them.`,
+      `${share(rows.length - count("converged"))} did not converge: ${causes.join(", ")}. Means of the rounds, time or costs to converge omit such runs.`,
     overloaded > 0 &&
       `In ${pluralize(overloaded, "real run")}, the robots could not keep up with the gossip interval. For comparable rounds, raise --gossip-interval or add machines.`,
     ...notes

@@ -64,8 +64,10 @@ test.for([
   const shared = Object.fromEntries(Object.entries(traced).filter(([name]) => name in SHARED));
   expect(simulated).toMatchObject(shared);
   expect(shapeOf(real)).toMatchObject(shapeOf(shared) as object);
-  for (const name of ["rounds", "timeMs", ...COST_NAMES])
-    expect(row[name], name).toBe(simulated.measurements.all?.[name] ?? null);
+  const { all, end } = simulated.measurements;
+  for (const name of ["rounds", "timeMs"]) expect(row[name], name).toBe(all?.[name] ?? null);
+  for (const name of [...COST_NAMES, "traffic"])
+    expect(row[name], name).toBe((options.includes("flood") ? end : all)?.[name] ?? null);
 
   // One type: wherever a name appears, at any depth.
   const outputs = [real, record, snapshot, simulated, traced, sweep, summary, journal, row];

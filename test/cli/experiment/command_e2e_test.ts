@@ -45,6 +45,10 @@ describe("options", () => {
     ],
     ["--topology small-world:degree=4:rewire=0,0.5", { rewire: [0, 0.5] }],
     ["--topology a,b.txt", {}],
+    ["--crash 0,0.3 --crash-at 0,1s", { crash: [0, 0.3], "crash-at": [0, 1000] }],
+    ["--crash 0,0.3 --crash-at 1s --fault-duration 2s", { crash: [0, 0.3] }],
+    ["--sources 1,3", { sources: [1, 3] }],
+    ["--sources r1,r2+r5-r7", { sources: ["r1", "r2+r5-r7"] }],
     [`--faults ${PLAN},none`, { faults: [PLAN, "none"] }],
   ])("%s gives the factors %j", async (options, expected) => {
     const { summary, rows } = await experiment(`${options} --seeds 1`, withFiles());
@@ -56,7 +60,7 @@ describe("options", () => {
   });
 
   test.each([
-    ["--robots 10,3 --copies 4", "with robots 3: --copies must not exceed --robots"],
+    ["--robots 10,3 --copies 4", "with robots 3: --copies must not exceed the number of robots"],
     ["--protocol rumor:k=1,0", "with k 0: cannot use the protocol rumor:k=0"],
     ["--protocol rumor:k=1,missing.ts", "no such file"],
     ["--protocol rumor:k=1,fanout=2", "separate parameters with colons"],
@@ -69,6 +73,8 @@ describe("options", () => {
     ["--exchange push,shove", "Allowed choices"],
     ["--coverage 0.95", "Expected one of"],
     ["--coverage 0.9 --wait-for-all", "cannot use --wait-for-all"],
+    ["--coverage 0.9 --measure reached_all", "cannot use --measure reached_all"],
+    ["--crash 0.5,1", "with crash 1: "],
     ["--seeds 1000000", "at most 200,000 runs"],
     ["--hosted 0", "without --real"],
     ["--real --synchronous", "only the simulator"],
@@ -141,14 +147,14 @@ describe("rows", () => {
     for (const row of (await experiment(`${options} --seeds 7..7`, cwd)).rows) {
       const args = [...row["command"]!.split(" ").slice(1), "--json"];
       const { stdout } = await hearsayInProcess(args, { cwd });
-      const reading = (JSON.parse(stdout) as { measurements: GossipMeasurements }).measurements[
-        moment
-      ]!;
+      const { measurements } = JSON.parse(stdout) as { measurements: GossipMeasurements };
+      const reading = measurements[moment]!;
+      const costs = row["protocol"]!.startsWith("rumor") ? measurements.end : reading;
       expect(row).toMatchObject({
         rounds: String(reading.rounds),
         time_ms: String(reading.timeMs),
-        messages_per_robot: String(reading.messagesPerRobot),
-        bytes_per_robot: String(reading.bytesPerRobot),
+        messages_per_robot: String(costs.messagesPerRobot),
+        bytes_per_robot: String(costs.bytesPerRobot),
       });
     }
   });

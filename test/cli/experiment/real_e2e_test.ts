@@ -43,7 +43,11 @@ test("a failed run on the private Redis is one row, and the next one is measured
   const { measurements, faults, seed } = resultIn(rows[1]!);
   expect(rows).toMatchObject([
     { status: "failed", note: expect.stringContaining("simple failure") },
-    { status: "converged", rounds: String(measurements!.all!.rounds), traffic: "" },
+    {
+      status: "converged",
+      rounds: String(measurements!.all!.rounds),
+      traffic: String(measurements!.all!.traffic),
+    },
   ]);
   expect([faults, seed]).toEqual([[], "1"]);
 });

@@ -1,11 +1,13 @@
 /** Compares the results of experiments with epidemic theory. */
-import { readFileSync } from "node:fs";
+import { copyFileSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 
 import { summaryTables } from "../../../cli/experiment/report.ts";
 import { predict } from "../../../lab/experiment/theory.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { mean, sum } from "../../../tools/statistics.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import { LONG } from "../../support/runs.ts";
 import { experiment, meanRounds } from "./support.ts";
 import { antiEntropy } from "../../support/protocols.ts";
@@ -44,6 +46,29 @@ test("the residue of rumor mongering matches the prediction", async () => {
     expect(Math.abs(residue!.mean - predictions.residue!)).toBeLessThan(residue!.margin!);
 });
 
+// Each value solves r = 1 - exp(-4 (1 - crash) r), the final size of an epidemic.
+test.each([
+  [0, 0.98],
+  [0.25, 0.94],
+  [0.5, 0.797],
+])(
+  "with --crash %f, forwarding once to four robots reaches %f of the survivors if it takes off",
+  async (crash, expected) => {
+    const cwd = tempDirectory();
+    copyFileSync(
+      new URL("../../../docs/examples/forward.mjs", import.meta.url),
+      join(cwd, "forward.mjs"),
+    );
+    const { rows } = await experiment(
+      `--protocol forward.mjs:fanout=4 --robots 2000 --crash ${crash} ${ONE_WORD} --seeds 40`,
+      cwd,
+    );
+    const tookOff = rows.map((row) => Number(row["delivered"])).filter((share) => share > 0.1);
+    expect(tookOff.length).toBeGreaterThan(30);
+    expect(Math.abs(mean(tookOff) - expected)).toBeLessThan(0.01);
+  },
+);
+
 // The medians are from simulations of a million nodes that share no code with hearsay.
 test.each([
   ["push", 0, 34],
@@ -75,6 +100,11 @@ test.each<Partial<RobotScenario>>([
   { protocol: { name: "flood", parameters: {}, promisesConvergence: true } },
   { plan: { rules: [{ kind: "delay", delayMs: 100 }] } },
   { plan: { rules: [{ kind: "loss", rate: 1 }] } },
+  { plan: { rules: [{ kind: "crash-stop", rate: 0.3 }] } },
+  {
+    plan: { rules: [{ kind: "crash-stop", rate: 0.3 }] },
+    protocol: { name: "rumor", parameters: {}, promisesConvergence: false },
+  },
   { plan: { rules: [{ kind: "loss", rate: 0.3, untilMs: 300 }] } },
   { plan: { rules: [{ kind: "loss", rate: 0.3 }] }, faultsMs: 300 },
 ])("predicts nothing with %j", (change) => {

@@ -87,6 +87,13 @@ it("draws sizes on log-log axes, with theory only where there is a prediction", 
   await expectAt(page, "#cost", ".simulated.color-0", [14, 20, 26, 28, 40, 52], Math.log);
 });
 
+it("draws each run at its own value, even beyond the intervals", async () => {
+  const page = await open(SUMMARIES.real);
+  await expectAt(page, "#measurement", ".run-dots.color-1 circle", [4, 6, 5.6, 8.4, 7.2, 10.8]);
+  await expectAt(page, "#cost", ".run-dots.color-0 circle", [8, 12, 9.6, 14.4, 11.2, 16.8]);
+  expect(await heights(page, "#coverage .run-line.color-0")).toHaveLength(4);
+});
+
 it("marks a mean of only some runs with their count", async () => {
   const page = await open(SUMMARIES.dyingOut);
   await expectAt(page, "#measurement", ".partial", [11, 8, 8]);

@@ -3,21 +3,28 @@
  *
  * @module
  */
-import type { CombinationSummary, ExperimentSummary } from "../../../lab/charts/summary.ts";
+import type {
+  CombinationSummary,
+  ExperimentSummary,
+  MeanEstimate,
+} from "../../../lab/charts/summary.ts";
 
 type Result = Omit<CombinationSummary, "levels">;
 
+/** Returns an estimate whose sample has one run at 80% of the mean, and one at 120%. */
+function estimate(runs: number, mean: number, margin: number | null): MeanEstimate {
+  const interval = margin === null ? null : ([Math.max(0, mean - margin), mean + margin] as const);
+  return { runs, mean, margin, interval, sample: [0.8 * mean, 1.2 * mean] };
+}
+
 /** Returns the result of 20 simulated runs. */
 function result(rounds: number, converged = 20, margin: number | null = rounds / 10): Result {
-  const scaled = (factor: number) => ({
-    runs: converged,
-    mean: factor * rounds,
-    margin: margin && factor * margin,
-  });
+  const scaled = (factor: number) =>
+    estimate(converged, factor * rounds, margin && factor * margin);
   return {
     mode: "simulated",
     runs: 20,
-    statuses: { converged, "died-out": 20 - converged, "timed-out": 0, failed: 0 },
+    statuses: { converged, "died-out": 20 - converged, disconnected: 0, "timed-out": 0, failed: 0 },
     runsOverloaded: 0,
     estimates:
       converged === 0
@@ -28,7 +35,9 @@ function result(rounds: number, converged = 20, margin: number | null = rounds /
             messages_per_robot: scaled(2),
             bytes_per_robot: scaled(90),
           },
+    costPeriod: "to-converge",
     predictions: {},
+    coverageSampleMs: [[], [20 * rounds, 30 * rounds]],
     coverage: [0.01, 0.1, 0.5, 0.9, 1].map((fraction, i) => [
       20 * (i + 1) * rounds,
       converged === 0 ? fraction / 2 : fraction,
@@ -54,6 +63,7 @@ function summaryOf(
     command: "hearsay experiment --seeds 20",
     settings: ["1 word", "interval 100ms"],
     targetCoverage: 1,
+    hasPermanentCrashes: false,
     measure: "rounds",
     factors,
     combinations: product.flatMap((indexes) => {
@@ -98,9 +108,9 @@ export const SUMMARIES = {
   ),
   residue: {
     ...summaryOf({ k: "1,2,3,4,5" }, (i) => {
-      const traffic = { runs: 20, mean: 2 + 1.5 * i, margin: 0.1 };
+      const traffic = estimate(20, 2 + 1.5 * i, 0.1);
       const mean = [0.1, 0.03, 0.006, 0.001, 0][i]!;
-      const residue = { runs: 20, mean, margin: mean && 0.002 };
+      const residue = estimate(20, mean, mean && 0.002);
       return [
         {
           ...result(10 + i, 0),

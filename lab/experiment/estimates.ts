@@ -1,0 +1,65 @@
+/**
+ * Estimates means and probabilities, with 95% confidence intervals.
+ *
+ * @module
+ */
+import type { MeanEstimate } from "../charts/summary.ts";
+
+const CONFIDENCE = 0.95;
+
+/** The two-sided critical value of the normal distribution at that confidence. */
+const CRITICAL_Z = 1.959963984540054;
+
+/** Estimates the mean of a quantity between 0 and `valueMax`, from at least one value. */
+export function estimateMean(
+  values: readonly number[],
+  valueMax = Infinity,
+): Omit<MeanEstimate, "sample"> {
+  const runs = values.length;
+  const mean = values.reduce((sum, value) => sum + value, 0) / runs;
+  if (runs === 1) return { runs, mean, margin: null, interval: null };
+  const variance = values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / (runs - 1);
+  const margin = criticalT(runs - 1) * Math.sqrt(variance / runs);
+  return {
+    runs,
+    mean,
+    margin,
+    interval: [Math.max(0, mean - margin), Math.min(valueMax, mean + margin)],
+  };
+}
+
+/**
+ * Estimates a probability from at least one outcome, each 0 or 1. Unlike Student's interval, the score
+ * interval of Wilson (1927) does not shrink to a point if all outcomes are equal.
+ */
+export function estimateProbability(outcomes: readonly number[]): Omit<MeanEstimate, "sample"> {
+  const runs = outcomes.length;
+  const successes = outcomes.filter(Boolean).length;
+  const spread =
+    CRITICAL_Z * Math.sqrt((successes * (runs - successes)) / runs + CRITICAL_Z ** 2 / 4);
+  const lowerBound = (count: number): number =>
+    count === 0 ? 0 : (count + CRITICAL_Z ** 2 / 2 - spread) / (runs + CRITICAL_Z ** 2);
+  const interval = [lowerBound(successes), 1 - lowerBound(runs - successes)] as const;
+  return { runs, mean: successes / runs, margin: null, interval };
+}
+
+/**
+ * Returns the two-sided critical value of Student's t distribution, by bisection on the exact series
+ * of Abramowitz and Stegun, formulas 26.7.3 and 26.7.4.
+ */
+function criticalT(degreesOfFreedom: number): number {
+  const parity = degreesOfFreedom % 2;
+  let angle = Math.PI / 4;
+  for (let step = angle / 2; step > Number.EPSILON; step /= 2) {
+    const cosine = Math.cos(angle);
+    let term = Math.sin(angle) * cosine ** parity;
+    let sum = 0;
+    for (let power = parity; power <= degreesOfFreedom - 2; power += 2) {
+      sum += term;
+      term *= (cosine * cosine * (power + 1)) / (power + 2);
+    }
+    const probability = parity === 0 ? sum : (2 / Math.PI) * (angle + sum);
+    angle += probability < CONFIDENCE ? step : -step;
+  }
+  return Math.sqrt(degreesOfFreedom) * Math.tan(angle);
+}
