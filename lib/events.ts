@@ -87,6 +87,9 @@ export const EVENT_KINDS = [
 
 export type EventKind = (typeof EVENT_KINDS)[number];
 
+/** The `reason` of a `lost` event for messages to a robot that has crashed for good. */
+export const RECIPIENT_CRASHED = "recipient has crashed for good";
+
 /** The type of an event's `reason`. Code branches on this, never on the wording. */
 export type EventCause =
   /** `stopped`: a robot's protocol was not idle. Anti-entropy, which never is, omits this. */

@@ -74,7 +74,8 @@ Remove only the partitions, or all faults:
   hearsay faults demo heal
   hearsay faults demo clear
 
-Changes reach every robot within a second.`,
+Changes reach every robot within a second. Permanent crashes (--crash) can be
+neither added nor removed.`,
     )
     .action(perform);
   command.optionsGroup("Faults for 'set':");

@@ -93,7 +93,7 @@ const STATE_STYLES: Readonly<Record<RobotStatus["state"], TextStyle>> = {
 function describeStatus(status: RunStatus, stream: Output): string[] {
   const ended = hasEnded(status.state);
   const unit = pieceName(status.config ?? {});
-  const rows = status.processes.map((robot) => row(robot, ended));
+  const rows = status.processes.map((robot) => row(robot, ended || robot.state === "crashed"));
   return [
     `run         ${styled("bold", status.run, stream)}, ${printable(stateText(status))}`,
     ...status.lostAttempts
@@ -183,11 +183,13 @@ function stateText({ state, isPaused, startedAtMs, ending }: RunStatus): string 
   }
 }
 
-function configText({ config, robotsStarted, robotsComplete }: RunStatus): string {
+function configText({ config, robotsStarted, survivors, robotsComplete }: RunStatus): string {
   const { secret, protocol, topology } = config;
+  const surviving = survivors < config.robots ? `${pluralize(survivors, "survivor")}, ` : "";
   return [
-    `${pluralize(config.robots, "robot")} (${formatThousands(robotsStarted)} started, ${formatThousands(robotsComplete)} complete)`,
+    `${pluralize(config.robots, "robot")} (${formatThousands(robotsStarted)} started, ${surviving}${formatThousands(robotsComplete)} complete)`,
     `${pluralize(secret.wordCount, pieceName(config))} (${pluralize(secret.bytes, "byte")}), each given to ${pluralize(config.copies, "robot")}`,
+    ...(config.sources ? [`sources ${config.sources}`] : []),
     `protocol ${formatProtocol(protocol)} every ${formatDuration(config.gossipMs)} (${config.ticks})`,
     ...(topology ? [`topology ${formatTopology(topology)}`] : []),
     `quiet ${formatDuration(config.quietMs)}`,

@@ -77,9 +77,11 @@ export interface RunStatus {
   readonly processes: readonly RobotStatus[];
   /** Number of robots that have started, according to the retained events. */
   readonly robotsStarted: number;
-  /** Number of robots that know the whole secret, according to the retained events. */
+  /** Number of robots that do not crash for good. */
+  readonly survivors: number;
+  /** Number of survivors that know the whole secret, according to the retained events. */
   readonly robotsComplete: number;
-  /** Mean fraction of the secret that a robot knows, from 0 to 1. */
+  /** Mean fraction of the secret that a survivor knows, from 0 to 1. */
   readonly knownFraction: number;
   /** Robots that should be running but currently have no process. */
   readonly unattended: readonly RobotId[];
@@ -132,6 +134,7 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     startErrors: [...replay.tally.startErrors.values()],
     processes: robots,
     robotsStarted: replay.tally.started,
+    survivors: replay.tally.crashes.survivors,
     robotsComplete: replay.tally.complete,
     knownFraction: knownFraction({ tally: replay.tally, config }),
     unattended: hasEnded(state) ? [] : findUnattendedRobots(robots),
@@ -167,14 +170,19 @@ async function robotsOf(
   const nowMs = monotonicNowMs();
   return names.map((robot): RobotStatus => {
     const entry = roster.get(robot);
-    const reported = tally.robots.get(robot);
+    // The roster misses the crash of a robot that was down at the time, and events can be trimmed.
+    const hasCrashed =
+      entry?.state === "crashed" ||
+      tally.hasCrashed(robot) ||
+      (!ended && tally.crashes.hasCrashed(robot, store.sinceStartMs));
+    const reported = hasCrashed ? undefined : tally.robots.get(robot);
     const tickAtMs = tickedAtMs.get(robot);
     return {
       robot,
       host: entry?.host ?? null,
       pid: entry?.pid ?? null,
       generation: entry?.generation ?? 0,
-      state: stateOf(entry, holders.get(robot), ended),
+      state: hasCrashed ? "crashed" : stateOf(entry, holders.get(robot), ended),
       holder: holders.get(robot) ?? null,
       backlog: backlogs.get(robot) ?? 0,
       known: reported?.total ? reported.known : null,
@@ -218,6 +226,7 @@ async function replayEvents({ redis, keys, id }: RunStore, config: RunConfig): P
 function findUnattendedRobots(robots: readonly RobotStatus[]): RobotId[] {
   const hasLiveHost = robots.some(({ holder }) => holder !== null);
   return robots
+    .filter(({ state }) => state !== "crashed")
     .filter(({ holder, state }) => holder === null && !(state === "restarting" && hasLiveHost))
     .map(({ robot }) => robot);
 }

@@ -159,8 +159,14 @@ function createHost(context: RunContext): Host | undefined {
 /** Creates the external fault injectors without starting them. */
 function createNemeses(context: RunContext, host: Host | undefined, monitor: RunMonitor): Nemeses {
   const { options, store, config, slots, shares, termination } = context;
+  const { tally } = monitor;
   return new Nemeses({
-    slots: slots.filter((slot) => monitor.tally.crashes.survivorsIn(slot) > 0),
+    slots: slots.filter((slot) => tally.crashes.survivorsIn(slot) > 0),
+    crashedHere: () =>
+      slots.filter(
+        (slot) =>
+          tally.hasCrashed(slot) && host?.hasStarted(slot, tally.robots.get(slot)?.generation),
+      ),
     store,
     config,
     elapsedMs: () => Math.max(0, monotonicNowMs() - (monitor.startedAtMs ?? Infinity)),

@@ -98,6 +98,7 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
   return {
     result,
     problems,
+    promisesConvergence: config.protocol.promisesConvergence,
     hasProtocolError,
     warnings,
     hasRemoteRobots,

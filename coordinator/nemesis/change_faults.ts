@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isDeepStrictEqual } from "node:util";
 import { formatList } from "../../lib/format.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { type FaultPlan, isPartitionRule, NO_FAULTS, robotsInPlan } from "../../lib/faults/plan.ts";
@@ -16,11 +17,12 @@ import { hasEnded, type RunConfig } from "../../robots/redis/run_config.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { RobotRanges } from "../../lib/robot_list.ts";
+import { RunCrashes } from "../../robots/redis/run_crashes.ts";
 
 const NAMES_MAX = 20;
 
 /**
- * Activates a new fault plan and returns it.
+ * Activates a new fault plan and returns it. The rules for permanent crashes always remain.
  *
  * @param change Maps the current plan to the new one.
  * @throws UserError if the run has ended or the plan is invalid for it.
@@ -38,7 +40,8 @@ export async function changeFaults(
       `cannot change the fault plan of run ${store.run}: the run is not active (state: ${description?.state ?? "gone"})`,
     );
   }
-  const plan = checkPlan(change(current, description.config), "cannot use this fault plan");
+  const changed = withPermanentCrashes(change(current, description.config), description.config);
+  const plan = checkPlan(changed, "cannot use this fault plan");
   await checkRobots(store, robotsInPlan(plan), "cannot use this fault plan");
   for (const heartbeat of await store.redis.hvals(store.keys.hosts)) {
     const { name, canPause = true } = JSON.parse(heartbeat) as RegisteredHost;
@@ -46,6 +49,17 @@ export async function changeFaults(
   }
   await store.faults.set(plan);
   return plan;
+}
+
+/** @throws UserError (exit code 2) if the plan has a `crash-stop` rule that the run did not start with. */
+function withPermanentCrashes(plan: FaultPlan, { crashPlan = NO_FAULTS }: RunConfig): FaultPlan {
+  const given = plan.rules.filter(({ kind }) => kind === "crash-stop");
+  if (given.length === 0) return { ...plan, rules: [...plan.rules, ...crashPlan.rules] };
+  if (isDeepStrictEqual(given, crashPlan.rules)) return plan;
+  throw new UserError(
+    "cannot add or change a crash-stop rule during a run: the words have already been dealt to its survivors; start a new run with --crash or --faults",
+    2,
+  );
 }
 
 /** Removes the `partition` and `cut` rules from a plan and keeps the others. */
@@ -94,12 +108,18 @@ async function checkRobots(
   throw new UserError(`${action}: run ${store.run} has no robot ${unknown} (robots: ${names})`, 2);
 }
 
-/** Like {@linkcode checkRobots} for a single name, which may also be that of a group. */
+/**
+ * Like {@linkcode checkRobots} for a single name, which may also be that of a group. Also refuses
+ * one that has crashed for good.
+ */
 export async function checkRobotOrGroup(
   store: RunStore,
   name: string,
   action: string,
 ): Promise<RobotId> {
+  const run = await store.describe();
+  if (run?.state === "running" && new RunCrashes(run.config).hasCrashed(name, store.sinceStartMs))
+    throw new UserError(`${action}: it has crashed for good`);
   const slots = await store.roster.slots();
   if (slots.includes(name as RobotId)) return name as RobotId;
   if (new RobotRanges([name]).length > 1) {

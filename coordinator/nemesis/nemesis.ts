@@ -11,6 +11,7 @@ import { FaultNemesis, type FaultNemesisOptions } from "./planned_faults.ts";
 import type { Host } from "../host/host.ts";
 import { DisruptionBudget, startRandomKills } from "./random_kills.ts";
 import { type ControlCommand, sendControl } from "../host/control.ts";
+import type { RobotId } from "../../lib/ids.ts";
 
 export interface NemesesOptions extends Omit<FaultNemesisOptions, "executeLocally"> {
   /** The host in this process, if any. Commands for its robots bypass Redis. */
@@ -18,6 +19,8 @@ export interface NemesesOptions extends Omit<FaultNemesisOptions, "executeLocall
   readonly killEveryMs: number | undefined;
   /** Names of the run's initial robot processes that have a survivor. */
   readonly slots: readonly string[];
+  /** Lists the processes of `host` that have crashed for good. @default none */
+  readonly crashedHere?: () => readonly RobotId[];
 }
 
 export class Nemeses {
@@ -62,7 +65,11 @@ export class Nemeses {
       elapsedMs,
       budget: this.#budget,
       random: seededRandom(`${config.seed}:nemesis${this.#seedSuffix}`),
-      victims: async () => host?.robots ?? [...(await store.roster.all()).keys()],
+      // As in the simulator, a kill is skipped if its victim has crashed for good.
+      victims: async () =>
+        host?.robots.concat(this.#options.crashedHere?.() ?? []) ?? [
+          ...(await store.roster.all()).keys(),
+        ],
       kill: async (robot) => {
         if (await store.isReplaced()) return;
         const command = { command: "kill", robot, reason: describeRandomKills(everyMs) } as const;

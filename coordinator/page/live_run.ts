@@ -111,7 +111,11 @@ export class LiveRun {
 
   /** Shows that gossip has died out, or withdraws that notice, as after a restart. */
   onDieOut(dieOut: DieOut | null): void {
-    const text = dieOut ? `The ${describeDieOut(dieOut, this.tally.expected)}.` : undefined;
+    const { layout, names } = this.#options;
+    const robots = layout?.robots ?? names.length;
+    const text = dieOut
+      ? `The ${describeDieOut(dieOut, robots, this.tally.crashes.survivors)}.`
+      : undefined;
     if (text === this.#dieOutText) return;
     this.#dieOutText = text;
     this.#publishWarnings();

@@ -14,11 +14,12 @@ export function metricsText(tally: RunTally, isOver: boolean): string {
   return [
     upMetric(!isOver),
     formatMetric("robots", "gauge", "Robots that have reported an event.", reporting),
-    formatMetric("robots_complete", "gauge", "Robots that know every word.", tally.complete),
+    formatMetric("robots_surviving", "gauge", "Robots that do not crash for good.", tally.expected),
+    formatMetric("robots_complete", "gauge", "Survivors that know every word.", tally.complete),
     formatMetric(
       "known_ratio",
       "gauge",
-      "Fraction of words known across all robots.",
+      "Fraction of words known across all survivors.",
       tally.knownWords / (tally.expected * wordCount || 1),
     ),
     // Use separate metrics instead of labels, because the categories overlap: a delayed message may

@@ -10,6 +10,8 @@ import type { FaultPlan, Rule } from "../../lib/faults/plan.ts";
 import { durationArgument } from "../../lib/format.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { isAntiEntropy } from "../../robots/protocols/choice.ts";
+import { RunCrashes } from "../../robots/redis/run_crashes.ts";
+import { namedSources, RobotRanges } from "../../lib/robot_list.ts";
 
 /** The expected number of wins below which a run is considered unlikely to be won. */
 const EXPECTED_WINS_MIN = 0.1;
@@ -34,12 +36,16 @@ export function explainInfeasibility(
   const interval = `--gossip-interval ${durationArgument(gossipMs)}`;
   if (quietMs >= timeoutMs) return `no robot can win: ${quiet} is not shorter than ${timeout}`;
 
+  const { survivors } = new RunCrashes(config);
+  const names = namedSources(config.sources);
+  const sources = names ? new RobotRanges(names).length : Number(config.sources ?? survivors);
   // With few words or many copies, a robot may start with the whole secret.
-  const completeAtStart = robots * (copies / robots) ** secret.wordCount;
-  const isSplit = copies === 1 ? secret.wordCount > 1 : completeAtStart < EXPECTED_WINS_MIN;
+  const completeAtStart = sources * (copies / sources) ** secret.wordCount;
+  const isSplit =
+    copies === 1 ? secret.wordCount > 1 && sources > 1 : completeAtStart < EXPECTED_WINS_MIN;
   // If gossip dies out, a robot wins without waiting for the others.
   const needsAll = waitForAll === true && config.protocol.promisesConvergence;
-  const needsGossip = copies < robots && (needsAll || isSplit);
+  const needsGossip = copies < survivors && (needsAll || isSplit);
   // The default timeout waits for faults that end, and for delays.
   const isAwaited = (rule: Rule): boolean =>
     config.idleTimeoutMs !== undefined && (rule.untilMs !== undefined || "delayMs" in rule);

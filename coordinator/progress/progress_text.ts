@@ -7,9 +7,14 @@ import { formatList, formatThousands } from "../../lib/format.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
 import type { ReportedObstacle, RunTally } from "./run_tally.ts";
 
-/** Formats a count relative to all robots of the run: `8 of 10 robots`. */
+/** Formats a count relative to the robots that are measured: `8 of 10 robots`, or `5 of 7 survivors`. */
 export function formatRobotCount(count: number, tally: RunTally): string {
-  return `${formatThousands(count)} of ${formatThousands(tally.expected)} robots`;
+  return `${formatThousands(count)} of ${formatThousands(tally.expected)} ${tally.noun}s`;
+}
+
+/** Counts the robots that have yet to start, whether or not they will survive. */
+export function formatMissing({ missing, started }: RunTally): string {
+  return `${formatThousands(missing)} of ${formatThousands(started + missing)} robots`;
 }
 
 /** Turns an obstacle into a sentence. `subject`, such as `the run `, is optional. */
@@ -29,7 +34,7 @@ export function describeMissing(tally: RunTally): string | undefined {
 /** Describes the robots that have not started, or returns `undefined` if there are none. */
 export function describeWaiting(tally: RunTally): string | undefined {
   if (tally.missing === 0) return undefined;
-  return `waiting for ${formatRobotCount(tally.missing, tally)} to start`;
+  return `waiting for ${formatMissing(tally)} to start`;
 }
 
 /** Names the robots that are down, or returns `undefined` if there are none. */

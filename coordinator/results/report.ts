@@ -105,7 +105,7 @@ export class RunReport {
         ...problems,
         // If the run failed because gossip died out, a problem says so.
         ...(diedOut && problems.length === 0
-          ? [`The ${describeDieOut(diedOut, config.robots)}.`]
+          ? [`The ${describeDieOut(diedOut, config.robots, recording.crashes.survivors)}.`]
           : []),
         ...this.remarks,
         ...(overload === null ? [] : [`Note: ${overload}.`]),
@@ -121,6 +121,7 @@ export class RunReport {
         ...this.#reproductionCaveats(result),
       ],
       result,
+      settings: config,
       hosts: describeHosts(result),
       figures: [
         ["hosts", formatThousands(result.hosts.length)],
@@ -161,7 +162,8 @@ export class RunReport {
     const { given, killEveryMs, faults: initial, hasKeptFaults } = this.#options;
     const { faults } = this;
     const hasKills =
-      killEveryMs !== undefined || faults.rules.some(({ kind }) => familyOf(kind) === "process");
+      killEveryMs !== undefined ||
+      faults.rules.some(({ kind }) => familyOf(kind) === "process" && kind !== "crash-stop");
     const interventions = [
       ...(this.#recording?.plans.hasChanged ? ["the fault plan was changed"] : []),
       ...(restarts > 0 && !hasKills ? ["robots crashed or were killed or moved"] : []),

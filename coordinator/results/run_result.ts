@@ -11,7 +11,7 @@ import {
   type DieOut,
   type GossipMeasurements,
 } from "../../lib/gossip/measurements.ts";
-import { describeDown, formatRobotCount } from "../progress/progress_text.ts";
+import { describeDown, formatMissing, formatRobotCount } from "../progress/progress_text.ts";
 import type { HostTally, MessageCounts, RunTally } from "../progress/run_tally.ts";
 import {
   END_STATES,
@@ -50,9 +50,9 @@ export interface RunResult extends GossipResult {
   readonly robotsStarted: number;
   /** Number of configured robots that had not loaded at time zero. They may have joined later. */
   readonly robotsAbsentAtStart: number;
-  /** Number of robots that knew the whole secret when the run ended. */
+  /** Number of survivors that knew the whole secret when the run ended. */
   readonly robotsComplete: number;
-  /** The robots, or groups, that had died and were not running again when the run ended. */
+  /** The robots, or groups, that were waiting for a restart when the run ended. */
   readonly down: readonly string[];
   /** The hosts that ran robots. Their counts add up to `robotsStarted`. */
   readonly hosts: readonly HostTally[];
@@ -274,7 +274,7 @@ function describeTimeout(tally: RunTally, timeoutMs: number): string {
     `robots lost their words in ${pluralize(tally.restarts, "restart")}`;
   const progress = [knew, restarts, cause].filter(Boolean).join("; ");
   if (tally.missing === 0) return progress;
-  return `${progress}; ${formatRobotCount(tally.missing, tally)} never started (add robots with 'hearsay host' or 'hearsay robot', or lower --robots)`;
+  return `${progress}; ${formatMissing(tally)} never started (add robots with 'hearsay host' or 'hearsay robot', or lower --robots)`;
 }
 
 /** Lists the problems of a finished run, most important first. An empty list means success. */

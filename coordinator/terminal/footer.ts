@@ -19,7 +19,7 @@ const SPARKLINE_COLUMNS_MAX = 40;
 
 const FAULT_LINES_MAX = 4;
 
-/** Returns the average fraction of the secret known per robot, from 0 to 1. */
+/** Returns the average fraction of the secret known per survivor, from 0 to 1. */
 export function knownFraction({ tally, config }: Pick<RunView, "tally" | "config">): number {
   return tally.knownWords / Math.max(1, tally.expected * config.secret.wordCount);
 }
@@ -47,7 +47,7 @@ export function describeNextStep({
   if (state !== "running" || startedAtMs === undefined) return undefined;
   if (tally.written !== undefined) return `waiting for ${tally.winner} to deliver the result`;
   if (tally.winner !== undefined) return `waiting for ${tally.winner} to write the file`;
-  if (tally.complete < (config.waitForAll ? config.robots : 1)) return undefined;
+  if (tally.complete < (config.waitForAll ? tally.crashes.survivors : 1)) return undefined;
   const causes = new Set(tally.robots.values().map(({ hindrance }) => hindrance?.cause));
   if (causes.has("cannot-claim")) return "waiting for a claim to succeed";
   if (causes.has("cannot-write")) return "waiting for a writable directory";

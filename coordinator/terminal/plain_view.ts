@@ -23,7 +23,8 @@ import { secretLines, WordRevealer } from "./secret_lines.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 import { printText } from "../../ui/terminal/wrap.ts";
 import { countsMemberRestarts } from "../../ui/recording/event_progress.ts";
-import { pluralize } from "../../lib/format.ts";
+import { formatList, pluralize } from "../../lib/format.ts";
+import { robotName } from "../../lib/ids.ts";
 
 const PROGRESS_MS = 1000;
 
@@ -104,6 +105,8 @@ function describeProgress(view: RunView): string {
 function describeEvent({ config, tally }: RunView, event: HearsayEvent): string | undefined {
   const { robot, kind } = event;
   if (kind === "warning") return `warning: ${warningOf(event)}`;
+  const crash = kind === "crashed" && tally.crashes.schedule[(event.batch ?? 0) - 1];
+  if (crash) return `${formatList(crash.robots.map(robotName))} crashed for good`;
   // A group emits `converged` repeatedly. The progress line counts its robots instead.
   if (kind === "converged" && groupSize(robot) === 1)
     return `${robot} knows every ${pieceName(config)}`;

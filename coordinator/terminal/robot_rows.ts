@@ -1,6 +1,6 @@
 /**
  * Renders the robot table, with one row per process. A group's row shows the mean progress of its
- * robots. If not all rows fit, the table shows those with the least progress.
+ * survivors. If not all rows fit, the table shows those with the least progress.
  *
  * @module
  */
@@ -20,6 +20,8 @@ export interface RobotRow {
   readonly host: string;
   readonly started: boolean;
   readonly down: boolean;
+  /** Whether all of its robots have crashed for good. */
+  readonly crashed: boolean;
   readonly winner: boolean;
 }
 
@@ -43,15 +45,17 @@ export function robotRows({ tally, slots, config, backlogs }: RunView): RobotRow
   const winner = tally.winner && groupOf(config, tally.winner);
   return [...names].map((name) => {
     const robot = tally.robots.get(name);
+    const crashed = tally.hasCrashed(name);
     return {
       name: plainText(name),
-      known: robot?.known ?? 0,
+      known: crashed ? 0 : (robot?.known ?? 0),
       total: robot?.total || config.secret.wordCount,
-      backlog: backlogs?.get(name),
+      backlog: crashed ? undefined : backlogs?.get(name),
       restarts: robot?.restarts ?? 0,
       host: plainText(robot?.host ?? ""),
       started: robot !== undefined,
       down: tally.isDown(name) && !tally.isLoading(name),
+      crashed,
       winner: winner === name,
     };
   });
@@ -72,7 +76,8 @@ export function robotLines(rows: readonly RobotRow[], space: TableSpace): Termin
   const visible = leastAdvanced(rows, Math.max(0, space.lines - 2));
   const hidden = rows.filter((row) => !visible.has(row));
   const complete = hidden.filter(isComplete).length;
-  const rest = ` ${space.glyphs.ellipsis} ${hidden.length} more, ${complete} complete`;
+  const crashed = hidden.filter((row) => row.crashed).length;
+  const rest = ` ${space.glyphs.ellipsis} ${hidden.length} more, ${complete} complete${crashed > 0 ? `, ${crashed} crashed` : ""}`;
   return [
     titles,
     ...rows.filter((row) => visible.has(row)).map((row) => rowLine(row, layout)),
@@ -82,11 +87,14 @@ export function robotLines(rows: readonly RobotRow[], space: TableSpace): Termin
 
 /**
  * Picks `count` rows to display: the winner first, then the robots that have made the least
- * progress.
+ * progress, and last those that have crashed for good.
  */
 function leastAdvanced(rows: readonly RobotRow[], count: number): Set<RobotRow> {
   const ranked = rows.toSorted(
-    (a, b) => Number(b.winner) - Number(a.winner) || progress(a) - progress(b),
+    (a, b) =>
+      Number(b.winner) - Number(a.winner) ||
+      Number(a.crashed) - Number(b.crashed) ||
+      progress(a) - progress(b),
   );
   return new Set(ranked.slice(0, count));
 }
@@ -185,6 +193,7 @@ function rowLine(row: RobotRow, layout: Layout): TerminalLine {
 }
 
 function mark(row: RobotRow, glyphs: Glyphs): TextSpan {
+  if (row.crashed) return span("  crashed", "dim");
   if (row.down) return span(`  ${glyphs.bad} down`, "red");
   if (row.winner) return span(`  ${glyphs.crown} winner`, "yellow");
   if (isComplete(row)) return span(`  ${glyphs.good}`, "green");

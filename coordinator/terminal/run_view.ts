@@ -59,6 +59,8 @@ export interface RunOutcome {
   readonly result: RunResult;
   /** Reasons why the run failed; empty on success. */
   readonly problems: readonly string[];
+  /** Whether costs count until convergence, instead of until gossip stops. @default true */
+  readonly promisesConvergence?: boolean;
   /** Whether the run failed because of a mistake in its protocol. @default false */
   readonly hasProtocolError?: boolean;
   readonly directory: string;

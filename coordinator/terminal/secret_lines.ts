@@ -62,7 +62,7 @@ export function previewSecret(secret: Uint8Array, words: readonly Uint8Array[]):
   });
 }
 
-/** Follows one running robot, or the winner, and reveals its words a few at a time. */
+/** Follows one running survivor, or the winner, and reveals its words a few at a time. */
 export class WordRevealer {
   #slot: string | undefined;
   #indexes: ReadonlySet<number> = new Set();
@@ -97,7 +97,9 @@ export class WordRevealer {
       return { robot: tally.winner, count: wordCount, indexes };
     }
     const wordsOf = (slot = "") =>
-      tally.isDown(slot) ? undefined : tally.robots.get(slot)?.knownWords;
+      tally.isDown(slot) || tally.crashes.survivorsIn(slot) === 0
+        ? undefined
+        : tally.robots.get(slot)?.knownWords;
     if (!wordsOf(this.#slot)) this.#slot = tally.robots.keys().find((slot) => wordsOf(slot));
     const words = wordsOf(this.#slot);
     if (!words) return undefined;

@@ -52,7 +52,13 @@ export function printOutcome(outcome: RunOutcome, { json, wallMs }: OutcomeOptio
 }
 
 export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs): TerminalLine[] {
-  const { result, directory, isReportMissing, processFaults = [] } = outcome;
+  const {
+    result,
+    directory,
+    isReportMissing,
+    processFaults = [],
+    promisesConvergence = true,
+  } = outcome;
   const { messages, measurements } = result;
   const list = (name: string, parts: readonly string[]): TerminalLine[] =>
     wrapItems(
@@ -66,9 +72,11 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
     .map(([kind, count]) => `${formatThousands(count)} ${kind}`);
   for (const [rule, count] of processFaults)
     faults.push(`${glyphs.times}${formatThousands(count)} ${rule}`);
+  const survivors = measurements?.survivors ?? result.robots;
   const robots = [
     `${formatThousands(result.robots)} configured`,
     `${formatThousands(result.robotsStarted)} started`,
+    ...(survivors < result.robots ? [pluralize(survivors, "survivor")] : []),
     `${formatThousands(result.robotsComplete)} complete`,
     ...(result.down.length > 0 ? [`${formatList(result.down)} down`] : []),
     pluralize(result.restarts, "restart"),
@@ -103,10 +111,7 @@ export function outcomeLines(outcome: RunOutcome, wallMs: number, glyphs: Glyphs
     ...(measurements
       ? [
           ...list("coverage", describeCoverage(measurements, result.robots)),
-          field(
-            "per robot",
-            describeCosts(measurements, { ...result, promisesConvergence: !result.hasStopped }),
-          ),
+          field("per robot", describeCosts(measurements, { ...result, promisesConvergence })),
         ]
       : []),
     ...list("messages", [

@@ -12,6 +12,7 @@ import type { KnownWordsRecord } from "../../ui/web/client/panel_data.ts";
 import type { RunBlock } from "../../ui/web/client/run.ts";
 import type { KnowledgeListener } from "../simulator/step_dispatcher.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
+import { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
 
 /** Enough samples for a smooth chart of a run that takes ten rounds. */
 const SAMPLES_PER_ROUND = 25;
@@ -20,9 +21,11 @@ const DOWN = -1;
 
 export class HistogramRecording implements KnowledgeListener {
   readonly node: string;
-  /** The words of the first robot, which represents the others in the secret panel. */
+  /** The words of the first survivor, which represents the others in the secret panel. */
   readonly knownWords: KnownWordsRecord[] = [];
   readonly #scenario: RobotScenario;
+  readonly #crashes: PermanentCrashes;
+  readonly #firstSurvivor: number;
   readonly #writer = new BlockWriter();
   readonly #histogram = emptyHistogram();
   /** The number of words that each robot knows, or `DOWN`. */
@@ -33,21 +36,25 @@ export class HistogramRecording implements KnowledgeListener {
 
   constructor(scenario: RobotScenario) {
     this.#scenario = scenario;
+    this.#crashes = new PermanentCrashes(scenario.plan, scenario);
     this.#known = new Int32Array(scenario.robots).fill(DOWN);
+    this.#firstSurvivor = this.#known.findIndex((_, robot) => this.#crashes.survives(robot));
     this.node = `${robotName(0)}-${robotName(scenario.robots - 1)}`;
   }
 
-  ticked(atMs: number): void {
+  ticked(atMs: number, robot: number): void {
+    if (!this.#crashes.survives(robot)) return;
     this.#advance(atMs);
     this.#ticks += 1;
   }
 
   changed(atMs: number, robot: number, known: Bitset | undefined): void {
+    if (!this.#crashes.survives(robot)) return;
     this.#advance(atMs);
     this.#count(robot, -1);
     this.#known[robot] = known?.count ?? DOWN;
     this.#count(robot, 1);
-    if (robot > 0) return;
+    if (robot !== this.#firstSurvivor) return;
     this.knownWords.push({
       atS: atMs / 1000,
       node: this.node,
@@ -79,9 +86,9 @@ export class HistogramRecording implements KnowledgeListener {
   }
 
   #sample(atMs: number): void {
-    const { robots } = this.#scenario;
+    const { survivors } = this.#crashes;
     const atUs = Math.round(atMs * 1000);
-    this.#writer.robot(atUs, 0, "up", this.#knownSum / robots, [...this.#histogram]);
-    this.#writer.rounds(atUs, this.#ticks / robots);
+    this.#writer.robot(atUs, 0, "up", this.#knownSum / survivors, [...this.#histogram]);
+    this.#writer.rounds(atUs, this.#ticks / survivors);
   }
 }

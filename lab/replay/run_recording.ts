@@ -15,6 +15,7 @@ import type { Learning } from "../../ui/web/client/panel_data.ts";
 import { ranges } from "../../lib/format.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
 import type { MessageStep, MessageRoute, SimulationStep } from "../simulator/step.ts";
+import { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
 
 /**
  * Maximum number of messages and ticks in a recording, which must fit in a browser tab. It allows
@@ -26,6 +27,7 @@ export class RunRecording {
   /** What each robot has learned, and from which message. */
   readonly learnings: Learning[] = [];
   readonly #scenario: RobotScenario;
+  readonly #crashes: PermanentCrashes;
   readonly #emit: (block: RunBlock) => void;
   readonly #writer = new BlockWriter();
   readonly #conditions: Condition[];
@@ -43,6 +45,7 @@ export class RunRecording {
    */
   constructor(scenario: RobotScenario, emit: (block: RunBlock) => void) {
     this.#scenario = scenario;
+    this.#crashes = new PermanentCrashes(scenario.plan, scenario);
     this.#emit = emit;
     this.#conditions = Array.from({ length: scenario.robots }, () => "down");
     this.#known = Array.from({ length: scenario.robots }, () => []);
@@ -76,7 +79,8 @@ export class RunRecording {
         this.#change(atUs, step.robot, this.#conditions[step.robot]!);
         break;
       case "ticked":
-        this.#writer.rounds(atUs, ++this.#ticks / this.#scenario.robots);
+        if (this.#crashes.survives(step.robot))
+          this.#writer.rounds(atUs, ++this.#ticks / this.#crashes.survivors);
         break;
       case "done":
       case "paused":
@@ -95,6 +99,9 @@ export class RunRecording {
         break;
       case "lost":
         this.#message(atUs, this.#isPartition(step.rule) ? "cut" : "loss", step);
+        break;
+      case "undelivered":
+        this.#message(atUs, "down", step);
         break;
       case "rejected":
       case "overflowed":

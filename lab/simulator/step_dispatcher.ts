@@ -50,7 +50,7 @@ type Untimed = SimulationStep extends infer S
 /** Receives only the robots' progress, which costs far less than a {@linkcode Recorder}. */
 export interface KnowledgeListener {
   /** Called when a robot runs a tick. */
-  ticked(atMs: number): void;
+  ticked(atMs: number, robot: number): void;
   /** Called when a robot starts or learns words, and with `undefined` when it goes down. */
   changed(atMs: number, robot: number, known: SecretSummary | undefined): void;
 }
@@ -148,7 +148,7 @@ export class StepDispatcher {
 
   ticking(robot: number): void {
     this.#hash?.add(TAG.ticking, robot, this.#nowUs);
-    this.#progress?.ticked(this.#nowMs);
+    this.#progress?.ticked(this.#nowMs, robot);
     this.#checkerSet?.ticking(this.#views[robot]!, this.#nowMs);
     if (this.#recorder) this.#record({ kind: "ticked", robot });
   }

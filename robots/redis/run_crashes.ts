@@ -21,10 +21,12 @@ interface GroupCrashes {
 
 /** The permanent crashes of a run, by the name of a robot or group. */
 export class RunCrashes extends PermanentCrashes {
+  readonly #robots: number;
   readonly #groups = new Map<string, GroupCrashes>();
 
   constructor({ robots, seed = "", sources, crashPlan = NO_FAULTS }: CrashSettings) {
     super(crashPlan, { robots, seed, sources });
+    this.#robots = robots;
   }
 
   /** Counts the survivors of a group. A single robot is a group of one. */
@@ -43,14 +45,14 @@ export class RunCrashes extends PermanentCrashes {
   }
 
   #summarize(group: string): GroupCrashes {
-    const size = groupSize(group);
     const range = this.schedule.length > 0 && parseRange(group);
-    if (!range) return { survivors: size, endMs: Infinity };
+    if (!range) return { survivors: groupSize(group), endMs: Infinity };
     const cached = this.#groups.get(group);
     if (cached !== undefined) return cached;
-    const summary = { survivors: 0, endMs: 0 };
-    for (let robot = range.first - 1; robot < range.first - 1 + size; robot++) {
-      if (this.survives(robot)) summary.survivors += 1;
+    const size = range.last - range.first + 1;
+    const summary = { survivors: size, endMs: range.last > this.#robots ? Infinity : 0 };
+    for (let robot = range.first - 1; robot < Math.min(range.last, this.#robots); robot++) {
+      if (!this.survives(robot)) summary.survivors -= 1;
       summary.endMs = Math.max(summary.endMs, this.timeMs(robot));
     }
     if (size > 1) this.#groups.set(group, summary);

@@ -4,7 +4,7 @@
  * @module
  */
 import { type GroupLayout, groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
-import type { HearsayEvent } from "../../lib/events.ts";
+import { type HearsayEvent, RECIPIENT_CRASHED } from "../../lib/events.ts";
 import {
   emptyHistogram,
   indexesOf,
@@ -20,6 +20,7 @@ import type { RunBlock, RunMetadata } from "../web/client/run.ts";
 import { countsMemberRestarts, progressOf } from "./event_progress.ts";
 import { PlanHistory } from "./plan_history.ts";
 import { wordRanges } from "./word_records.ts";
+import { type CrashSettings, RunCrashes } from "../../robots/redis/run_crashes.ts";
 
 /** Type of the messages that carry words of the secret. */
 export const PAYLOAD = "words";
@@ -62,7 +63,8 @@ interface MessageRecord {
   readonly name: string | undefined;
   readonly hasUpdate: boolean;
   readonly words: WordSet | null | undefined;
-  readonly isPartitioned: boolean;
+  /** The outcome to show if the message was lost. */
+  readonly loss: "loss" | "cut" | "down";
 }
 
 interface RobotRecord {
@@ -92,7 +94,7 @@ export interface EventRecordingOptions {
   /** Robot names in display order. Robots discovered later are appended. */
   readonly names: readonly string[];
   /** Assignment of robots to groups. Each group is one node. @default no groups */
-  readonly layout?: GroupLayout & Pick<RunConfig, "chunkBytes">;
+  readonly layout?: GroupLayout & CrashSettings & Pick<RunConfig, "chunkBytes">;
 }
 
 /** Buffers the events of a real run and emits them as time-ordered blocks. */
@@ -100,6 +102,7 @@ export class EventRecording {
   /** Names of all robots seen so far. */
   readonly names: string[];
   readonly plans: PlanHistory;
+  readonly crashes: RunCrashes;
   readonly #options: EventRecordingOptions;
   #writer = new BlockWriter();
   readonly #robots: NodeState[];
@@ -122,6 +125,7 @@ export class EventRecording {
     this.#options = options;
     this.names = [...options.names];
     this.#slotByName = new Map(this.names.map((name, slot) => [name, slot]));
+    this.crashes = new RunCrashes(options.layout ?? { robots: options.names.length });
     this.plans = new PlanHistory(options.startedAtMs);
     this.#robots = this.names.map(() => ({ condition: "down", ...NO_PROGRESS }));
   }
@@ -258,12 +262,14 @@ export class EventRecording {
     if (progress === undefined) return undefined;
     const { known, knownSum, total } = progress;
     if (!this.isGrouped) return { known };
-    const size = groupSize(event.robot);
-    if (size === 1)
+    if (groupSize(event.robot) === 1)
       return { known, histogram: emptyHistogram().with(knowledgeLevel(known, total), 1) };
     // The other events of a group's batch have the same progress, but an earlier time.
     return event.histogram?.length
-      ? { known: knownSum / size, histogram: event.histogram }
+      ? {
+          known: knownSum / Math.max(1, this.crashes.survivorsIn(event.robot)),
+          histogram: event.histogram,
+        }
       : undefined;
   }
 
@@ -275,15 +281,15 @@ export class EventRecording {
   }
 
   #writeTicks({ atMs, ticks }: TickRecord): void {
-    const { layout, names } = this.#options;
     this.#ticks += ticks;
-    this.#writer.rounds(this.#toElapsedUs(atMs), this.#ticks / (layout?.robots ?? names.length));
+    this.#writer.rounds(this.#toElapsedUs(atMs), this.#ticks / this.crashes.survivors);
   }
 
   #bufferMessages(event: HearsayEvent, kind: MessageKind): void {
     if (this.#pending.length >= PENDING_RECORDS_MAX) return;
     const { robot, atMs, messageIds, passages, peers, reason } = event;
     const isPartitioned = this.plans.isPartitionReason(reason ?? "");
+    const loss = isPartitioned ? "cut" : reason === RECIPIENT_CRASHED ? "down" : "loss";
     for (const [i, id] of (messageIds ?? []).entries()) {
       const passage = passages?.[i];
       const peer = peers?.[(passage?.peer ?? 0) - 1];
@@ -299,8 +305,8 @@ export class EventRecording {
         name: event.messageName || undefined,
         hasUpdate,
         words: passage?.words,
-        isPartitioned,
-      };
+        loss,
+      } as const;
       const copies = Math.min(passage?.copies || 1, PENDING_RECORDS_MAX - this.#pending.length);
       for (let copy = 0; copy < copies; copy++) this.#pending.push(record);
     }
@@ -326,11 +332,11 @@ export class EventRecording {
   }
 
   #write(
-    { kind, id, robot, peer, name, hasUpdate, words, isPartitioned }: MessageRecord,
+    { kind, id, robot, peer, name, hasUpdate, words, loss }: MessageRecord,
     atMs: number,
   ): void {
     const [src, dest] = kind === "received" ? [peer, robot] : [robot, peer];
-    const outcome = isPartitioned && kind === "lost" ? "cut" : OUTCOME_BY_KIND[kind];
+    const outcome = kind === "lost" ? loss : OUTCOME_BY_KIND[kind];
     const pieces = `${pieceName(this.#options.layout ?? {})}s`;
     const type = name ?? (hasUpdate ? pieces : "summary");
     this.#writer.message(this.#toElapsedUs(atMs), outcome, id, {

@@ -52,6 +52,11 @@ const COMMON_LEGEND = [
 ].join("");
 
 const WINNER_LEGEND = [
+  legendEntry(
+    14,
+    '<circle class="crashed" cx="7" cy="7" r="6" stroke-dasharray="3 2"/>',
+    "crashed for good",
+  ),
   legendEntry(14, `${ROBOT}<circle class="hollow" cx="7" cy="7" r="6"/>`, "quiescent"),
   legendEntry(14, `${ROBOT}<circle class="winner" cx="7" cy="7" r="6"/>`, "winner"),
 ].join("");
@@ -77,7 +82,7 @@ export function playerElements(
 <span id="time"><span id="round"></span> <span id="seconds"></span></span>
 </div>
 <canvas id="axis" tabindex="0" role="slider" aria-label="Time" aria-valuemin="0" aria-valuenow="0"></canvas>
-<p id="bands" class="hint" hidden>Shares of all robots over time, in the colors of the bars: the stronger the color, the more a robot knows. Drag along the chart to see the numbers.</p>
+<p id="bands" class="hint" hidden>Shares of all <span>robots</span> over time, in the colors of the bars: the stronger the color, the more a robot knows. Drag along the chart to see the numbers.</p>
 <ul class="legend">${legend}</ul>
 </section>`);
 }

@@ -37,6 +37,7 @@ export function showDistribution(run: RunData | undefined, atS: number): void {
   });
   const notRunning = histogram.reduce((rest, count) => rest - count, population);
   find("#distribution th").textContent = `${unitOf(run.metadata)}s known`;
+  find("#distribution th + th").textContent = run.metadata.crashes ? "survivors" : "robots";
   find("#distribution tbody").replaceChildren(row("not running", notRunning), ...rows);
 }
 

@@ -129,7 +129,8 @@ export function bindFaultControls(
     };
   });
   onClick("#kill", () => {
-    const slot = (player.selected ??= 0);
+    const survivor = currentRun()?.metadata.crashes?.findIndex(({ survivors }) => survivors > 0);
+    const slot = (player.selected ??= survivor ?? 0);
     const { isDown, robot } = stateNow();
     const command = { kind: isDown ? "revive" : "kill", robot };
     return { command, isApplied: () => isDownNow(slot) !== isDown };

@@ -5,7 +5,7 @@
  * @module
  */
 import { type MessageBlock, Messages } from "./messages.ts";
-import { type RobotBlock, Robots } from "./robots.ts";
+import { type NodeCrashes, type RobotBlock, Robots } from "./robots.ts";
 
 /** Run metadata. Times are in seconds since the start of the run. */
 export interface RunMetadata {
@@ -17,6 +17,8 @@ export interface RunMetadata {
   readonly nodes: readonly string[];
   /** Number of robots in each node. Present only if the nodes are groups of robots. */
   readonly groupSizes?: readonly number[];
+  /** The permanent crashes of each node. Present only if the run has any. */
+  readonly crashes?: readonly NodeCrashes[];
   /** Whether to show the distribution of knowledge, even if the nodes are not groups. @default false */
   readonly showsDistribution?: boolean;
   /** Whether the data comes from the reports of real processes, and so may have gaps. @default false */
@@ -106,6 +108,7 @@ export class RunData {
       metadata.knownFromS,
       metadata.groupSizes,
       metadata.showsDistribution,
+      metadata.crashes,
     );
   }
 

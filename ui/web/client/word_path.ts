@@ -28,6 +28,11 @@ export interface PathExplanation {
 export function explainPaths(spread: WordSpread, robot: string): PathExplanation[] {
   const holders = spread.holdersOf(robot);
   const explanations = holders.map((holder) => explainPath(spread, holder));
+  const crashS = spread.crashS(robot);
+  if (crashS < Infinity) {
+    const title = `${robot} crashed for good at ${formatMs(crashS)}`;
+    return [...explanations, { title, summary: "", steps: [] }];
+  }
   const last = holders.at(-1);
   const sinceS = last === undefined ? 0 : spread.endOf(last);
   if (sinceS === Infinity) return explanations;

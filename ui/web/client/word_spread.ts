@@ -81,7 +81,14 @@ export class WordSpread {
       ({ robot: slot, condition, fromS, toS }) =>
         metadata.nodes[slot] === robot && condition === "down" && fromS >= sinceS && toS >= nextS,
     );
-    return Math.min(nextS, outage?.fromS ?? Infinity);
+    return Math.min(nextS, outage?.fromS ?? Infinity, this.crashS(robot));
+  }
+
+  /** Returns when a robot crashed for good, or `Infinity` if it did not before the end. */
+  crashS(robot: string): number {
+    const { robots, metadata, endS } = this.run;
+    const atS = metadata.crashes ? robots.crashS(metadata.nodes.indexOf(robot)) : Infinity;
+    return atS <= endS ? atS : Infinity;
   }
 
   /** Checks whether the records show that a robot had the word at `atS`. */

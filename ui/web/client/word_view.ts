@@ -90,9 +90,11 @@ export class WordView {
     const spread = this.#spread;
     const { run, word, holders } = spread;
     const text = this.#secret.words?.[word]?.trim();
-    const reached = new Set(holders.map(({ robot }) => robot)).size;
+    const reached = run.metadata.nodes.filter(
+      (robot, slot) => run.robots.crashS(slot) === Infinity && spread.holdersOf(robot).length > 0,
+    ).length;
     find("#tree-title").textContent =
-      `The tree of ${unitOf(run.metadata)} ${word}${text ? `, “${text}”` : ""}: ${formatThousands(reached)} of ${pluralize(run.robots.count, "robot")}`;
+      `The tree of ${unitOf(run.metadata)} ${word}${text ? `, “${text}”` : ""}: ${formatThousands(reached)} of ${pluralize(run.robots.population, run.metadata.crashes ? "survivor" : "robot")}`;
     for (const [i, span] of [...find("#secret-words").children].entries()) {
       span.classList.toggle("selected", i === word);
     }
