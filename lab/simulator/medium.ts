@@ -117,7 +117,7 @@ export class Medium {
     const bytes = secretMessageBytes(message);
     this.#bytes += bytes;
     sample.countSend(bytes, hasWords);
-    steps.sent(from, to, message);
+    steps.sent(from, to, message, bytes);
     if (this.#faulty) this.#applyFaults(from, to, message, nowUs);
     else this.#scheduleArrival(from, to, to, message, 0, undefined, nowUs);
   }

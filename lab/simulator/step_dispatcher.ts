@@ -162,12 +162,12 @@ export class StepDispatcher {
     if (this.#recorder) this.#record({ kind: "tick-lost", robot });
   }
 
-  sent(robot: number, peer: number, message: SecretMessage): void {
+  sent(robot: number, peer: number, message: SecretMessage, bytes: number): void {
     this.#hash?.add(TAG.sent ^ (message.lamport << 5), robot ^ (message.seq << 16), peer);
     if (this.#hash && message.name !== undefined) this.#hashContent(message);
     this.#checkerSet?.sent(this.#views[robot]!, peer, message, this.#nowMs);
     if (this.#recorder)
-      this.#record({ kind: "sent", ...this.#messageFields(robot, peer, message) });
+      this.#record({ kind: "sent", ...this.#messageFields(robot, peer, message), bytes });
   }
 
   lost(robot: number, peer: number, message: SecretMessage, rule: number): void {

@@ -110,7 +110,7 @@ export const SUMMARIES = {
     ...summaryOf({ k: "1,2,3,4,5" }, (i) => {
       const traffic = estimate(20, 2 + 1.5 * i, 0.1);
       const mean = [0.1, 0.03, 0.006, 0.001, 0][i]!;
-      const residue = estimate(20, mean, mean && 0.002);
+      const residue = estimate(20, mean, mean && 0.00099);
       return [
         {
           ...result(10 + i, 0),

@@ -1,0 +1,130 @@
+/**
+ * Recomputes a row of an experiment from a JSON trace, by the definitions in the documentation.
+ * This module imports nothing, so that it cannot share a mistake with the product.
+ *
+ * @module
+ */
+
+/** The settings of a run, which a trace does not repeat. */
+export interface RecountSettings {
+  readonly robots: number;
+  readonly words: number;
+  readonly targetCoverage: number;
+  readonly promisesConvergence: boolean;
+  /** Pairs of zero-based robots. */
+  readonly edges: readonly (readonly [number, number])[];
+}
+
+/** Returns each measured column of a run that did not time out. An empty cell is `undefined`. */
+export function recount(
+  trace: string,
+  settings: RecountSettings,
+): Record<string, string | number | undefined> {
+  const { robots, words, targetCoverage, promisesConvergence } = settings;
+  const all = trace
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line) as Step);
+  const survivors = new Set(Array.from({ length: robots }, (_, robot) => robot));
+  for (const { kind, robot } of all) if (kind === "crash-stopped") survivors.delete(robot);
+  // This also drops the last line, which has the product's own result.
+  const { history, everKnown, everComplete } = replay(
+    all.filter(({ robot }) => survivors.has(robot)),
+    words,
+  );
+  const at = (coverage: number) =>
+    history.find(({ holders }) => holders / survivors.size >= coverage);
+  const perSurvivor = (count: number | undefined) =>
+    count && Math.round((1000 * count) / survivors.size) / 1000;
+
+  const target = at(targetCoverage);
+  const costs = promisesConvergence ? target : history.at(-1);
+  const lastCoverage = promisesConvergence && target ? targetCoverage : 1;
+  const ifFinished = (value: number) => (lastCoverage === 1 ? value : undefined);
+  const deliveries = [...everKnown.values()].reduce((sum, known) => sum + known.size, 0);
+  const wordsOf = (robot: number) => [...everKnown.get(robot)!].sort((a, b) => a - b).join();
+  const isDisconnected =
+    everComplete.size < survivors.size &&
+    settings.edges
+      .filter((edge) => edge.every((robot) => survivors.has(robot)))
+      .every(([a, b]) => wordsOf(a) === wordsOf(b));
+  const milestones = [50, 90, 99].flatMap((percentage) => {
+    const totals = percentage / 100 <= lastCoverage ? at(percentage / 100) : undefined;
+    return [
+      [`p${percentage}_rounds`, perSurvivor(totals?.ticks)],
+      [`p${percentage}_time_ms`, totals?.timeMs],
+    ] as const;
+  });
+  return {
+    status: target ? "converged" : isDisconnected ? "disconnected" : "died-out",
+    survivors: survivors.size,
+    cost_period: promisesConvergence ? "to-converge" : "total",
+    rounds: perSurvivor(target?.ticks),
+    time_ms: target?.timeMs,
+    messages_per_robot: perSurvivor(costs?.messages),
+    bytes_per_robot: perSurvivor(costs?.bytes),
+    redundant_words_per_robot: perSurvivor(costs?.redundant),
+    traffic: perSurvivor(costs?.payloads),
+    residue: ifFinished(1 - everComplete.size / survivors.size),
+    delivered: ifFinished(deliveries / words / survivors.size),
+    reached_all: ifFinished(Number(everComplete.size === survivors.size)),
+    ...Object.fromEntries(milestones),
+  };
+}
+
+interface Step {
+  readonly kind: string;
+  readonly atMs: number;
+  readonly robot: number;
+  readonly knows?: readonly number[];
+  readonly update?: readonly number[];
+  readonly bytes?: number;
+}
+
+/**
+ * Adds up the steps, and keeps the totals at the end of each millisecond. A robot's words follow from
+ * its share and its received messages, not from what the trace says that it has learned.
+ */
+function replay(steps: readonly Step[], words: number) {
+  const known = new Map<number, Set<number>>();
+  const everKnown = new Map<number, Set<number>>();
+  const complete = new Set<number>();
+  const everComplete = new Set<number>();
+  const totals = { ticks: 0, messages: 0, bytes: 0, payloads: 0, redundant: 0 };
+  const learn = (robot: number, indexes: readonly number[]): void => {
+    for (const map of [known, everKnown])
+      map.set(robot, new Set([...(map.get(robot) ?? []), ...indexes]));
+    if (known.get(robot)!.size < words) return;
+    complete.add(robot);
+    everComplete.add(robot);
+  };
+  const apply = ({ kind, robot, knows, update = [], bytes }: Step): void => {
+    if (kind === "generation-started") learn(robot, knows!);
+    else if (kind === "ticked") totals.ticks += 1;
+    else if (kind === "generation-ended") {
+      known.delete(robot);
+      complete.delete(robot);
+    } else if (kind === "sent") {
+      totals.messages += 1;
+      totals.bytes += bytes!;
+      totals.payloads += Number(update.length > 0);
+    } else if (kind === "received") {
+      totals.redundant += update.filter((word) => known.get(robot)!.has(word)).length;
+      learn(robot, update);
+    }
+  };
+  const history = Array.from(
+    Map.groupBy(steps, ({ atMs }) => roundUp(atMs)),
+    ([timeMs, group]) => {
+      for (const step of group) apply(step);
+      return { ...totals, timeMs, holders: complete.size };
+    },
+  );
+  return { history, everKnown, everComplete };
+}
+
+/** Rounds a time up to the millisecond, or to four digits after ten seconds. */
+function roundUp(timeMs: number): number {
+  const unitMs = 10 ** Math.max(0, Math.ceil(Math.log10(timeMs)) - 4);
+  return Math.ceil(timeMs / unitMs) * unitMs;
+}

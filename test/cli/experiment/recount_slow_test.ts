@@ -1,0 +1,82 @@
+/** Compares every measured column of an experiment with a recount from the trace of the row's command. */
+import { copyFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+
+import { SETTINGS } from "../../../robots/settings.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
+import { LONG, runs } from "../../support/runs.ts";
+import { hearsayInProcess } from "../in_process.ts";
+import { recount } from "./recount.ts";
+import { experiment } from "./support.ts";
+
+const PROTOCOLS = [...SETTINGS.protocol.names, "forward.mjs"];
+
+/** The columns that the recount need not have. A new column fails the tests until one of them has it. */
+const UNMEASURED = new Set([
+  ..."robots protocol topology words copies loss kill_every_ms crash crash_at_ms".split(" "),
+  ..."target_coverage mode seed overload note directory command".split(" "),
+]);
+
+test.each([
+  ["--loss 0", "converged"],
+  ["--loss 0.4", "died-out"],
+  ["--kill-every 300ms", "converged"],
+  ["--kill-every 20ms --coverage 0.5", "converged"],
+  ["--crash 0.1,0.7", "disconnected"],
+  ["--crash 0.3 --crash-at 12ms,250ms", "converged"],
+])("the rows match their traces with %s, and include the status %s", async (options, status) => {
+  expect(await compareRows(24, `${options} --words 1,5 --seeds ${runs(1, 20)}`)).toContain(status);
+});
+
+// At this size, an experiment stores the robots differently from a traced run.
+test("the rows of 1,000 robots match their traces under all faults at once", LONG, async () => {
+  const faults = "--loss 0.1 --kill-every 100ms --crash 0.1 --crash-at 30ms";
+  expect(await compareRows(1000, `${faults} --coverage 0.99 --words 3 --seeds 1`)).toContain(
+    "converged",
+  );
+});
+
+/** Checks each row of an experiment with all protocols on a ring with chords, and returns the statuses. */
+async function compareRows(robots: number, options: string): Promise<string[]> {
+  const cwd = tempDirectory();
+  const edges = Array.from({ length: robots }, (_, a) =>
+    [a + 1, 7 * a + 3].map((b) => [a, b % robots] as const),
+  ).flat();
+  writeFileSync(join(cwd, "edges.txt"), edges.map((edge) => edge.join(" ")).join("\n"));
+  copyFileSync(
+    new URL("../../../docs/examples/forward.mjs", import.meta.url),
+    join(cwd, "forward.mjs"),
+  );
+  const { rows } = await experiment(
+    `--protocol ${PROTOCOLS.join()} --topology edges.txt ${options} --jobs 1`,
+    cwd,
+  );
+  for (const row of rows) {
+    const args = [...row["command"]!.split(" ").slice(1), "--trace", "--json"];
+    const { stdout, code } = await hearsayInProcess(args, { cwd });
+    // Under heavy churn, `sim` is inconclusive, because it waits for every robot.
+    expect([0, 3], row["command"]).toContain(code);
+    const expected = recount(stdout, {
+      robots,
+      edges,
+      words: Number(row["words"]),
+      targetCoverage: Number(row["target_coverage"]),
+      promisesConvergence: row["protocol"] === "anti-entropy",
+    });
+    expect(measuredCells(row), row["command"]).toEqual(measuredCells(expected));
+  }
+  return rows.map((row) => row["status"]!);
+}
+
+/** Gives all numbers the same precision, which removes floating-point error. */
+function measuredCells(row: Record<string, string | number | undefined>): object {
+  return Object.fromEntries(
+    Object.entries(row)
+      .filter(([name]) => !UNMEASURED.has(name))
+      .map(([name, cell = ""]) => [
+        name,
+        /^\d/.test(String(cell)) ? Number(cell).toFixed(9) : cell,
+      ]),
+  );
+}
