@@ -144,7 +144,11 @@ export class RunMonitor {
   }
 
   get diedOut(): DieOut | null {
-    return this.#dieOutDetector?.dieOut ?? null;
+    return this.#dieOutDetector?.verdict?.dieOut ?? null;
+  }
+
+  get hasStopped(): boolean {
+    return this.#dieOutDetector?.verdict?.hasStopped ?? false;
   }
 
   /** Whether the run timed out while Redis was not responding, or was rejecting its commands. */

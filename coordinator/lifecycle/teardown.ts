@@ -46,6 +46,7 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
     topology: config.topology,
     waitForAll: config.waitForAll,
     diedOut: attempt.monitor.diedOut,
+    hasStopped: attempt.monitor.hasStopped,
     protocolError: firstEnd?.cause === "protocol-error" ? firstEnd.reason : undefined,
     faults: describeFaults(report.faults, config.killEveryMs),
     robots: config.robots,
@@ -67,9 +68,10 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
   const neverFired = rules.filter((rule) => !tally.fired.has(rule));
   const warnings = [...tally.warnings.keys(), ...(collected?.warnings ?? [])];
   const hasProtocolError = finished.protocolError !== undefined;
-  if (tally.isCutShort && !config.protocol.promisesConvergence && !hasProtocolError) {
+  const isCutShort = end.cause === "won" && !result.hasStopped;
+  if (isCutShort && !config.protocol.promisesConvergence && !hasProtocolError) {
     warnings.push(
-      "a robot won before gossip had stopped, so the totals are partial; to count all of it, increase --quiet-period",
+      "a robot won before gossip was seen to stop, so the totals may be partial; to count all of it, add --wait-for-all",
     );
   }
   const warn = (error: Error): void =>

@@ -153,8 +153,8 @@ export class RunFollower {
         (description.startup || description.isPaused !== this.#isPaused)
       )
         this.#show(description, secret);
-      const dieOut = description && (await this.#options.store.idle.dieOut().catch(ignoreOutage));
-      if (dieOut !== undefined) this.#live!.onDieOut(dieOut);
+      const verdict = description && (await this.#options.store.idle.verdict().catch(ignoreOutage));
+      if (verdict !== undefined) this.#live!.onDieOut(verdict?.dieOut ?? null);
       end = description?.end;
       if (end) break;
       if (signal.aborted || this.#isSuperseded) return undefined;

@@ -8,34 +8,54 @@
  * inboxes replace Mattern's counts of sent and received messages, which faults would unbalance.
  * A process that is paused, frozen or dead does not answer, so silence never ends a run.
  *
+ * Kills that never end keep resetting the counters. The ID of the latest entry in each inbox then
+ * takes their place, and a process that its host has seen die need not answer.
+ *
  * @module
  */
 import type { DieOut } from "../../lib/gossip/measurements.ts";
-import type { IdleState } from "../../robots/redis/idle_waves.ts";
+import {
+  type IdleState,
+  isIdleWhileDown,
+  type WaveVerdict,
+} from "../../robots/redis/idle_waves.ts";
 import { groupCount } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
+import { NO_FAULTS } from "../../lib/faults/plan.ts";
+import type { RobotId } from "../../lib/ids.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { LAST_ID_SCRIPT } from "../../robots/transport/inbox_scripts.ts";
+
+/** Stands in for the answer of a process that is known to be down. */
+const DOWN: IdleState = {
+  generation: 0,
+  activity: 0,
+  robotsComplete: 0,
+  knownSum: 0,
+  canWin: false,
+};
 
 export class DieOutDetector {
   readonly #store: RunStore;
   readonly #config: RunConfig;
-  /** The generations and activity counters in the previous wave. */
+  /** The activity of all processes until the previous wave. */
   #previous: string | undefined;
-  #dieOut: DieOut | null = null;
+  #verdict: WaveVerdict | null = null;
 
   constructor(store: RunStore, config: RunConfig) {
     this.#store = store;
     this.#config = config;
   }
 
-  /** The coverage of the initial robots, if gossip has died out before reaching all of them. */
-  get dieOut(): DieOut | null {
-    return this.#dieOut;
+  /** The conclusion from the latest waves, or null while gossip goes on. */
+  get verdict(): WaveVerdict | null {
+    return this.#verdict;
   }
 
   /** Adopts the verdict of the previous coordinator. */
   async resume(): Promise<void> {
-    this.#dieOut = await this.#store.idle.dieOut();
+    this.#verdict = await this.#store.idle.verdict();
   }
 
   /**
@@ -45,17 +65,44 @@ export class DieOutDetector {
    * @throws Error if Redis is unavailable.
    */
   async check(): Promise<DieOut | undefined> {
-    const { idle } = this.#store;
-    const states = await idle.answers((await this.#store.poll()).slots);
+    const { idle, faults } = this.#store;
+    const { slots } = await this.#store.poll();
+    const skipsDown = isIdleWhileDown(this.#config, (await faults.get()).plan ?? NO_FAULTS);
+    const states = await this.#readStates(slots, skipsDown);
     if (states === undefined) return undefined;
+    const counters = skipsDown
+      ? await Promise.all(slots.map((slot) => this.#lastEntryId(slot)))
+      : states.map(({ generation, activity }) => `${generation}:${activity}`);
     await idle.begin();
     const previous = this.#previous;
-    this.#previous = states.map(({ generation, activity }) => `${generation}:${activity}`).join();
+    this.#previous = counters.join();
     if (previous === undefined) return undefined;
-    const coverage = this.#previous === previous ? this.#coverageOf(states) : undefined;
-    this.#dieOut = coverage && coverage.robotsComplete < this.#config.robots ? coverage : null;
-    await idle.setDieOut(this.#dieOut);
+    const hasStopped = this.#previous === previous;
+    const coverage = hasStopped ? this.#coverageOf(states) : undefined;
+    const dieOut = coverage && coverage.robotsComplete < this.#config.robots ? coverage : null;
+    this.#verdict = coverage ? { dieOut, hasStopped } : null;
+    await idle.setVerdict(this.#verdict);
     return states.some(({ canWin }) => canWin) ? undefined : coverage;
+  }
+
+  /** Returns the state of each process in the current wave, or `undefined` if one is unknown. */
+  async #readStates(
+    slots: readonly RobotId[],
+    skipsDown: boolean,
+  ): Promise<IdleState[] | undefined> {
+    const { idle, roster, startedAtMs = Infinity } = this.#store;
+    const hasStarted = startedAtMs <= monotonicNowMs();
+    const entries = skipsDown && hasStarted ? await roster.all() : undefined;
+    const isDown = (slot: RobotId): boolean =>
+      ["restarting", "failed"].includes(entries?.get(slot)?.state ?? "");
+    const answers = await idle.answers(slots);
+    const states = slots.flatMap((slot, i) => answers[i] ?? (isDown(slot) ? DOWN : []));
+    return states.length === slots.length ? states : undefined;
+  }
+
+  async #lastEntryId(slot: RobotId): Promise<string> {
+    const { redis, keys } = this.#store;
+    return (await redis.eval(LAST_ID_SCRIPT, 1, keys.inbox(slot, this.#config))) as string;
   }
 
   #coverageOf(states: readonly IdleState[]): DieOut {

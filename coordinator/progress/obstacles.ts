@@ -132,6 +132,12 @@ export class ObstacleDetector {
         "robots die faster than they recover, but --wait-for-all needs all of them at once";
       return { reason, isFatal: false };
     }
+    // The barrier is open, but the robots are waiting for their gossip to stop.
+    if (isStalled && config.waitForAll && !waitsForAll && !config.protocol.promisesConvergence) {
+      const reason = `--wait-for-all is waiting for the protocol ${config.protocol.name} to stop`;
+      if (tally.messages.sent > this.#sentAtStall!)
+        return { cause: "no-progress", reason, isFatal: false };
+    }
     const isBlocked = waitsForAll ? tally.complete < tally.crashes.survivors : tally.complete === 0;
     if (!isStalled || !isBlocked || tally.missing > 0) return undefined;
     // On a sparse graph, a robot without words of its own may be the only path between others.

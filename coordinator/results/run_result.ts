@@ -108,6 +108,8 @@ export interface FinishedRun extends Pick<RunConfig, "protocol" | "topology" | "
   readonly end: RunEnd;
   /** @default null */
   readonly diedOut?: DieOut | null;
+  /** @default false */
+  readonly hasStopped?: boolean;
   /** An error of the protocol, even if a robot was already writing the file. */
   readonly protocolError?: string | undefined;
   /** @default none */
@@ -150,7 +152,7 @@ export function resultOf(finished: FinishedRun): RunResult {
     measurements,
     overload: measurements && explainOverload(measurements, finished),
     diedOut: finished.diedOut ?? null,
-    hasStopped: Boolean(finished.diedOut),
+    hasStopped: finished.hasStopped ?? false,
     messages: { ...tally.messages },
     ...(!isAntiEntropy(finished.protocol) && {
       messagesByName: Object.fromEntries([...tally.messagesByName].sort(([, a], [, b]) => b - a)),

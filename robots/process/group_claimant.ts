@@ -75,11 +75,13 @@ export class GroupClaimant {
     if (this.#waitsForAll && complete === crashes.survivorsIn(group)) await reporter.send();
     await this.#barrier.report(group, complete);
     if (!this.#waitsForAll || complete === 0) return;
-    if (await this.#barrier.poll()) this.#waitsForAll = false;
+    // A protocol without a promise is counted until it stops, even if all robots have the secret.
+    if (run.config.protocol.promisesConvergence && (await this.#barrier.poll()))
+      this.#waitsForAll = false;
     // Once gossip has died out, the other robots will never be complete. A restart can revive it, so
     // that counts only when a robot is ready to claim.
     else if (!isAntiEntropy(run.config.protocol) && this.#candidates.size > 0)
-      this.#waitsForAll = (await store.idle.dieOut()) === null;
+      this.#waitsForAll = (await store.idle.verdict()) === null;
   }
 
   #publishAs(instance: RobotInstance): void {

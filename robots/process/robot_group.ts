@@ -31,6 +31,7 @@ import {
   outlastOutage,
 } from "../redis/errors.ts";
 import { compileProtocol, type ProtocolSource } from "../protocols/compile.ts";
+import { isIdleWhileDown } from "../redis/idle_waves.ts";
 import { readGraph } from "../redis/stored_topology.ts";
 import { readWinner } from "../redis/winner_key.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
@@ -41,6 +42,9 @@ import { RunCrashes } from "../redis/run_crashes.ts";
 const POLL_MS = 250;
 
 const REPORT_MS = 200;
+
+/** A killed process loses its unreported work, and a flood does all of its work in a moment. */
+const REPORT_MS_UNDER_KILLS = 10;
 
 /** A larger group reports less often, because its rounds take longer, but at least once a second. */
 const ROBOTS_PER_REPORT_MS = 20;
@@ -181,7 +185,11 @@ export class RobotGroup {
   /** Starts the robots, which gossip from time zero on. BullMQ ticks must be passed to `tick`. */
   async start(): Promise<void> {
     const { reporter, logger, run, group } = this.#context;
-    const reportMs = Math.max(REPORT_MS, groupSize(group) / ROBOTS_PER_REPORT_MS);
+    const expectsKills =
+      groupSize(group) === 1 && isIdleWhileDown(run.config, this.#activePlan.plan);
+    const reportMs = expectsKills
+      ? REPORT_MS_UNDER_KILLS
+      : Math.max(REPORT_MS, groupSize(group) / ROBOTS_PER_REPORT_MS);
     let reportedAtMs = -Infinity;
     const report = (): void => {
       if (monotonicNowMs() - reportedAtMs < (this.#network.windows?.spacingMs ?? 0)) return;
@@ -230,7 +238,7 @@ export class RobotGroup {
     this.#stage = "closed";
     for (const timer of this.#timers) clearInterval(timer);
     const activity =
-      this.#context.runner && !this.#members.isIdle && ({ cause: "active" } as const);
+      this.#context.runner && !this.#members.isIdle(false) && ({ cause: "active" } as const);
     this.#members.close();
     await Promise.all([this.#claimant.close(), this.#network.close()]);
     const { known, total } = this.#members.progress();
@@ -288,23 +296,26 @@ export class RobotGroup {
     // There are no ticks yet that would restart a killed robot.
     if (this.#stage === "waiting") this.#members.restartDue();
     await this.#claimant.poll(this.#members.progress().robotsComplete);
-    if (this.#members.isIdle) await this.#answerWave();
+    await this.#answerWave();
   }
 
   /** Tells the coordinator if this process has nothing to do; see coordinator/progress/die_out.ts. */
   async #answerWave(): Promise<void> {
     const { store, group, generation } = this.#context;
     const members = this.#members;
+    const skipsDown = isIdleWhileDown(this.#context.run.config, this.#activePlan.plan);
+    const countActivity = (): number => this.#network.activity + (skipsDown ? 0 : members.starts);
+    if (!members.isIdle(skipsDown)) return;
     const [wave, claim] = await Promise.all([
       store.idle.current(),
       readWinner(store.redis, store.keys).catch(ignoreUnusableKey),
     ]);
-    const activity = this.#network.activity + members.starts;
+    const activity = countActivity();
     const { robotsComplete, knownSum } = members.progress();
     const canWin = claim ? members.isComplete(claim.claimant) : robotsComplete > 0;
-    if (!members.isIdle || !(await this.#network.isDrained())) return;
+    if (!members.isIdle(skipsDown) || !(await this.#network.isDrained())) return;
     // A message that was read during the check may already have left the inbox.
-    if (activity !== this.#network.activity + members.starts) return;
+    if (activity !== countActivity()) return;
     await store.idle.answer(group, wave, {
       generation,
       activity,

@@ -6,13 +6,23 @@
  */
 import type { RobotId } from "../../lib/ids.ts";
 import type { DieOut } from "../../lib/gossip/measurements.ts";
+import { type FaultPlan, isOutageRule, type Rule } from "../../lib/faults/plan.ts";
 import type { Attempt } from "./attempt.ts";
+import type { RunConfig } from "./run_config.ts";
 
 /** The fields other than the answers. No robot has a `*` in its name. */
 const WAVE_FIELD = "*wave";
-const DIE_OUT_FIELD = "*diedOut";
+const VERDICT_FIELD = "*verdict";
 
-/** The state of a process whose robots are all up and idle, and have no message to send or read. */
+/** The coordinator's conclusion that no robot will learn another word. */
+export interface WaveVerdict {
+  /** The coverage, or null if every survivor has the secret. */
+  readonly dieOut: DieOut | null;
+  /** Whether the robots have also stopped sending. */
+  readonly hasStopped: boolean;
+}
+
+/** The state of a process whose robots are all idle, and have no message to send or read. */
 export interface IdleState {
   readonly generation: number;
   /** A counter that grows with every message sent or read, and every start of a robot. */
@@ -21,6 +31,15 @@ export interface IdleState {
   readonly knownSum: number;
   /** Whether a robot of the process has the whole secret, and the winner key names no other. */
   readonly canWin: boolean;
+}
+
+/**
+ * Checks whether a robot that is down counts as idle. Under kills that never end, there may be no
+ * time at which all robots are up. Only a protocol that promises convergence has to wait for one.
+ */
+export function isIdleWhileDown({ protocol, killEveryMs }: RunConfig, plan: FaultPlan): boolean {
+  if (protocol.promisesConvergence) return false;
+  return killEveryMs !== undefined || plan.rules.some(isEndlessKill);
 }
 
 export class IdleWaves {
@@ -47,24 +66,28 @@ export class IdleWaves {
     await this.#attempt.write("HSET", this.#key, group, JSON.stringify({ wave, ...state }));
   }
 
-  /** Returns the answers to the current wave, or `undefined` unless all `groups` have given one. */
-  async answers(groups: readonly RobotId[]): Promise<IdleState[] | undefined> {
+  /** Returns each group's answer to the current wave, or `undefined` if it has not given one. */
+  async answers(groups: readonly RobotId[]): Promise<(IdleState | undefined)[]> {
     const [current, ...stored] = await this.#attempt.redis.hmget(this.#key, WAVE_FIELD, ...groups);
-    const states = stored.flatMap((json) => {
+    return stored.map((json) => {
       const { wave, ...state } = JSON.parse(json ?? "{}") as IdleState & { wave?: number };
-      return wave === Number(current) ? state : [];
+      return wave === Number(current) ? state : undefined;
     });
-    return states.length === groups.length ? states : undefined;
   }
 
   /** Stores the coordinator's verdict, or withdraws it. */
-  async setDieOut(dieOut: DieOut | null): Promise<void> {
-    await this.#attempt.write("HSET", this.#key, DIE_OUT_FIELD, JSON.stringify(dieOut));
+  async setVerdict(verdict: WaveVerdict | null): Promise<void> {
+    await this.#attempt.write("HSET", this.#key, VERDICT_FIELD, JSON.stringify(verdict));
   }
 
-  /** Returns the coverage if gossip has died out before reaching every robot. */
-  async dieOut(): Promise<DieOut | null> {
-    const json = await this.#attempt.redis.hget(this.#key, DIE_OUT_FIELD);
-    return JSON.parse(json ?? "null") as DieOut | null;
+  async verdict(): Promise<WaveVerdict | null> {
+    const json = await this.#attempt.redis.hget(this.#key, VERDICT_FIELD);
+    return JSON.parse(json ?? "null") as WaveVerdict | null;
   }
+}
+
+function isEndlessKill(rule: Rule): boolean {
+  return (
+    isOutageRule(rule) && rule.kind !== "pause" && "everyMs" in rule && rule.untilMs === undefined
+  );
 }

@@ -158,6 +158,14 @@ end`;
 export const COUNT_UNREAD_SCRIPT = `
 return math.max(0, redis.call('XLEN', KEYS[1]) - (redis.call('HGET', KEYS[2], 'historyEntries') or 0))`;
 
+/** Returns the ID of the latest entry, even if that has been deleted. */
+export const LAST_ID_SCRIPT = `
+if redis.call('EXISTS', KEYS[1]) == 0 then return '0-0' end
+local info = redis.call('XINFO', 'STREAM', KEYS[1])
+for i = 1, #info, 2 do
+  if info[i] == 'last-generated-id' then return info[i + 1] end
+end`;
+
 /** The number of keys, the keys, and the arguments that the scripts have in common. */
 export type InboxArguments = [
   keyCount: number,

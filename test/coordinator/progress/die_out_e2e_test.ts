@@ -48,5 +48,5 @@ test("keeps its verdict when a robot claims the win, and passes it to the next c
   expect(await wave(complete, { ...complete, canWin: false }, {})).toBeUndefined();
   const next = new DieOutDetector(store, CONFIG);
   await next.resume();
-  expect(next.dieOut).toEqual({ robotsComplete: 2, knownFraction: 5 / 6 });
+  expect(next.verdict?.dieOut).toEqual({ robotsComplete: 2, knownFraction: 5 / 6 });
 });
