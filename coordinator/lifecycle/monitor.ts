@@ -81,7 +81,7 @@ export class RunMonitor {
   readonly #backlogs: Backlogs | undefined;
   readonly #liveness: Liveness;
   readonly #barrier: CompletionBarrier;
-  /** Anti-entropy never stops gossiping, so it has no detector. */
+  /** Anti-entropy never stops gossiping, so it has a detector only if crashes may split its graph. */
   readonly #dieOutDetector: DieOutDetector | undefined;
   readonly #hosts = new HostLiveness(LEASE_MS);
   /**
@@ -124,9 +124,11 @@ export class RunMonitor {
     this.#liveness = new Liveness(store, this.tally);
     const { config, shares } = context;
     this.#barrier = new CompletionBarrier(store, config, this.tally.crashes);
-    this.#dieOutDetector = isAntiEntropy(config.protocol)
-      ? undefined
-      : new DieOutDetector(store, config);
+    const maySplit = config.topology !== undefined && this.tally.crashes.schedule.length > 0;
+    this.#dieOutDetector =
+      isAntiEntropy(config.protocol) && !maySplit
+        ? undefined
+        : new DieOutDetector(store, config, this.tally.crashes);
     this.#obstacles =
       sources?.obstacles ??
       new ObstacleDetector({ run: store.run, config, tally: this.tally, shares });
@@ -353,7 +355,10 @@ export class RunMonitor {
     if (dieOut === undefined) return;
     const { config, termination } = this.#context;
     const loss = dieOut.robotsComplete > 0 ? "; the winner lost the secret in a crash" : "";
-    termination.settle({ cause: "died-out", reason: explainDieOut(dieOut, config) + loss });
+    termination.settle({
+      cause: "died-out",
+      reason: explainDieOut(dieOut, config, this.tally.crashes.survivors) + loss,
+    });
   }
 
   /** Ends the run if the winner has written its file, and has since died or frozen. */

@@ -11,6 +11,10 @@
  * Kills that never end keep resetting the counters. The ID of the latest entry in each inbox then
  * takes their place, and a process that its host has seen die need not answer.
  *
+ * If permanent crashes split the graph, a protocol that promises convergence is done once the
+ * survivors in each component know the same words. One wave shows that, although its answers are not
+ * simultaneous: the first robot to learn another word would need a neighbor that had reported it.
+ *
  * @module
  */
 import type { DieOut } from "../../lib/gossip/measurements.ts";
@@ -22,13 +26,15 @@ import {
 import { groupCount } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
+import { RunCrashes } from "../../robots/redis/run_crashes.ts";
+import { Leases } from "../host/leases.ts";
 import { NO_FAULTS } from "../../lib/faults/plan.ts";
 import type { RobotId } from "../../lib/ids.ts";
-import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { LAST_ID_SCRIPT } from "../../robots/transport/inbox_scripts.ts";
 
 /** Stands in for the answer of a process that is known to be down. */
 const DOWN: IdleState = {
+  isIdle: true,
   generation: 0,
   activity: 0,
   robotsComplete: 0,
@@ -39,13 +45,15 @@ const DOWN: IdleState = {
 export class DieOutDetector {
   readonly #store: RunStore;
   readonly #config: RunConfig;
+  readonly #crashes: RunCrashes;
   /** The activity of all processes until the previous wave. */
   #previous: string | undefined;
   #verdict: WaveVerdict | null = null;
 
-  constructor(store: RunStore, config: RunConfig) {
+  constructor(store: RunStore, config: RunConfig, crashes = new RunCrashes(config)) {
     this.#store = store;
     this.#config = config;
+    this.#crashes = crashes;
   }
 
   /** The conclusion from the latest waves, or null while gossip goes on. */
@@ -72,17 +80,30 @@ export class DieOutDetector {
     if (states === undefined) return undefined;
     const counters = skipsDown
       ? await Promise.all(slots.map((slot) => this.#lastEntryId(slot)))
-      : states.map(({ generation, activity }) => `${generation}:${activity}`);
+      : states.map(({ generation, activity, isIdle }) => `${generation}:${activity}:${isIdle}`);
     await idle.begin();
     const previous = this.#previous;
     this.#previous = counters.join();
     if (previous === undefined) return undefined;
-    const hasStopped = this.#previous === previous;
-    const coverage = hasStopped ? this.#coverageOf(states) : undefined;
-    const dieOut = coverage && coverage.robotsComplete < this.#config.robots ? coverage : null;
-    this.#verdict = coverage ? { dieOut, hasStopped } : null;
-    await idle.setVerdict(this.#verdict);
+    const { promisesConvergence } = this.#config.protocol;
+    const hasStopped = this.#previous === previous && states.every(({ isIdle }) => isIdle);
+    const components = countAgreeingComponents(
+      states.filter((_, i) => this.#crashes.survivorsIn(slots[i]!) > 0),
+    );
+    if (!hasStopped && !(promisesConvergence && components)) {
+      // A restart can revive gossip, but it cannot join the components.
+      if (!this.#verdict?.dieOut?.components || !promisesConvergence) await this.#conclude(null);
+      return undefined;
+    }
+    const coverage = { ...this.#coverageOf(states), ...(components && { components }) };
+    const dieOut = coverage.robotsComplete < this.#crashes.survivors ? coverage : null;
+    await this.#conclude({ dieOut, hasStopped });
     return states.some(({ canWin }) => canWin) ? undefined : coverage;
+  }
+
+  async #conclude(verdict: WaveVerdict | null): Promise<void> {
+    this.#verdict = verdict;
+    await this.#store.idle.setVerdict(verdict);
   }
 
   /** Returns the state of each process in the current wave, or `undefined` if one is unknown. */
@@ -90,14 +111,18 @@ export class DieOutDetector {
     slots: readonly RobotId[],
     skipsDown: boolean,
   ): Promise<IdleState[] | undefined> {
-    const { idle, roster, startedAtMs = Infinity } = this.#store;
-    const hasStarted = startedAtMs <= monotonicNowMs();
-    const entries = skipsDown && hasStarted ? await roster.all() : undefined;
-    const isDown = (slot: RobotId): boolean =>
-      ["restarting", "failed"].includes(entries?.get(slot)?.state ?? "");
+    const { idle, roster, redis, keys, sinceStartMs } = this.#store;
+    const entries = skipsDown && sinceStartMs >= 0 ? await roster.all() : undefined;
     const answers = await idle.answers(slots);
-    const states = slots.flatMap((slot, i) => answers[i] ?? (isDown(slot) ? DOWN : []));
-    return states.length === slots.length ? states : undefined;
+    const unknown = slots.filter(
+      (slot, i) =>
+        !answers[i] && !["restarting", "failed"].includes(entries?.get(slot)?.state ?? ""),
+    );
+    if (!unknown.every((slot) => this.#crashes.hasCrashed(slot, sinceStartMs))) return undefined;
+    // A process that has crashed for good keeps its lease until its delayed messages have left.
+    const holders = await new Leases(redis, keys).holders(unknown);
+    if (unknown.some((slot) => holders.get(slot) !== undefined)) return undefined;
+    return answers.map((answer) => answer ?? DOWN);
   }
 
   async #lastEntryId(slot: RobotId): Promise<string> {
@@ -106,12 +131,22 @@ export class DieOutDetector {
   }
 
   #coverageOf(states: readonly IdleState[]): DieOut {
-    const { robots, secret } = this.#config;
+    const { secret } = this.#config;
     const initial = states.slice(0, groupCount(this.#config));
     const known = initial.reduce((sum, { knownSum }) => sum + knownSum, 0);
     return {
       robotsComplete: initial.reduce((sum, { robotsComplete }) => sum + robotsComplete, 0),
-      knownFraction: known / (robots * secret.wordCount),
+      knownFraction: known / (this.#crashes.survivors * secret.wordCount),
     };
   }
+}
+
+/** Returns the number of components of a split graph, if the survivors in each know the same words. */
+function countAgreeingComponents(states: readonly IdleState[]): number | undefined {
+  let checksum = 0;
+  for (const { agreement } of states) {
+    if (agreement === undefined) return undefined;
+    checksum ^= agreement.checksum;
+  }
+  return checksum === 0 ? states[0]?.agreement?.components : undefined;
 }

@@ -225,9 +225,10 @@ export function describeConvergence({ measurements, ending, diedOut, robots }: R
 export function explainDieOut(
   dieOut: DieOut,
   { robots, protocol }: Pick<RunConfig, "robots" | "protocol">,
+  survivors: number,
 ): string {
-  const text = describeDieOut(dieOut, robots);
-  return protocol.promisesConvergence
+  const text = describeDieOut(dieOut, robots, survivors);
+  return protocol.promisesConvergence && !dieOut.components
     ? `${protocol.name} broke its promise to converge: ${text}`
     : text;
 }
@@ -286,8 +287,13 @@ export function problemsOf(finished: FinishedRun): string[] {
   const isExpected = finished.expectsStop === true && end.cause === "stopped";
   if (end.cause !== "won" && !isExpected) problems.push(end.reason);
   else if (finished.protocolError !== undefined) problems.push(finished.protocolError);
-  else if (finished.diedOut && finished.waitForAll && finished.protocol.promisesConvergence)
-    problems.push(explainDieOut(finished.diedOut, finished));
+  else if (
+    finished.diedOut &&
+    !finished.diedOut.components &&
+    finished.waitForAll &&
+    finished.protocol.promisesConvergence
+  )
+    problems.push(explainDieOut(finished.diedOut, finished, tally.crashes.survivors));
   if (tally.claims > 1 + (finished.deletedClaims ?? 0)) problems.push(describeClaims(tally));
   const { written } = tally;
   if (written === undefined) {

@@ -6,6 +6,7 @@
 import type { RobotId } from "../../lib/ids.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
 import type { RunDescription, RunStore } from "../redis/run_store.ts";
+import type { AgreementChecksum } from "./agreement.ts";
 import type { EventReporter, RobotReporter } from "./event_reporter.ts";
 import type { Graph } from "../../lib/gossip/topology.ts";
 import type { ProtocolRunner } from "../protocols/runner.ts";
@@ -21,6 +22,8 @@ export interface GroupContext {
   readonly crashes: RunCrashes;
   /** @default the complete graph */
   readonly graph?: Graph | undefined;
+  /** Present if the permanent crashes split the graph. */
+  readonly agreement?: AgreementChecksum | undefined;
   /** @default anti-entropy */
   readonly runner?: ProtocolRunner | undefined;
   readonly reporter: EventReporter;

@@ -11,7 +11,6 @@ import { readWinner } from "../redis/winner_key.ts";
 import type { GroupContext } from "./context.ts";
 import { ResultPublisher, type ResultPublisherOptions } from "./publish_result.ts";
 import type { RobotInstance } from "./robot_instance.ts";
-import { isAntiEntropy } from "../protocols/choice.ts";
 
 type PublishingOptions = Pick<ResultPublisherOptions, "host" | "dir" | "onFailure">;
 
@@ -80,7 +79,7 @@ export class GroupClaimant {
       this.#waitsForAll = false;
     // Once gossip has died out, the other robots will never be complete. A restart can revive it, so
     // that counts only when a robot is ready to claim.
-    else if (!isAntiEntropy(run.config.protocol) && this.#candidates.size > 0)
+    else if ((this.#context.runner ?? this.#context.agreement) && this.#candidates.size > 0)
       this.#waitsForAll = (await store.idle.verdict()) === null;
   }
 

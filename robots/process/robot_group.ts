@@ -18,6 +18,7 @@ import { NumberedRoster } from "../redis/robot_names.ts";
 import { hasEnded } from "../redis/run_config.ts";
 import type { RunStore } from "../redis/run_store.ts";
 import { type ActivePlan, activatePlan } from "./active_fault_plan.ts";
+import { AgreementChecksum } from "./agreement.ts";
 import type { GroupContext } from "./context.ts";
 import { EventReporter } from "./event_reporter.ts";
 import { GroupClaimant } from "./group_claimant.ts";
@@ -162,13 +163,19 @@ export class RobotGroup {
     });
     const { protocol: choice, seed } = run.config;
     const module = options.protocolSource && compileProtocol(options.protocolSource);
-    const runner = createRunner({ choice, module, seed });
+    const crashes = new RunCrashes(run.config);
+    const components = crashes.components(graph);
+    const isIsolated = (robot: number): boolean =>
+      crashes.schedule.length > 0 &&
+      crashes.isIsolated(robot, graph, monotonicNowMs() - run.startedAtMs);
+    const runner = createRunner({ choice, module, seed, isIsolated });
     const context = {
       store,
       run,
       group,
       generation,
-      crashes: new RunCrashes(run.config),
+      crashes,
+      agreement: components && new AgreementChecksum(components),
       graph,
       runner,
       reporter,
@@ -301,11 +308,16 @@ export class RobotGroup {
 
   /** Tells the coordinator if this process has nothing to do; see coordinator/progress/die_out.ts. */
   async #answerWave(): Promise<void> {
-    const { store, group, generation } = this.#context;
+    const { store, group, generation, run, crashes } = this.#context;
     const members = this.#members;
-    const skipsDown = isIdleWhileDown(this.#context.run.config, this.#activePlan.plan);
+    const skipsDown = isIdleWhileDown(run.config, this.#activePlan.plan);
     const countActivity = (): number => this.#network.activity + (skipsDown ? 0 : members.starts);
-    if (!members.isIdle(skipsDown)) return;
+    // Such a protocol may never be idle, so its run ends once each component agrees.
+    const endsOnAgreement =
+      this.#context.agreement !== undefined &&
+      run.config.protocol.promisesConvergence &&
+      crashes.survivorsIn(group) > 0;
+    if (!endsOnAgreement && !members.isIdle(skipsDown)) return;
     const [wave, claim] = await Promise.all([
       store.idle.current(),
       readWinner(store.redis, store.keys).catch(ignoreUnusableKey),
@@ -313,10 +325,14 @@ export class RobotGroup {
     const activity = countActivity();
     const { robotsComplete, knownSum } = members.progress();
     const canWin = claim ? members.isComplete(claim.claimant) : robotsComplete > 0;
-    if (!members.isIdle(skipsDown) || !(await this.#network.isDrained())) return;
+    const agreement = members.agreement();
+    const isDrained = members.isIdle(skipsDown) && (await this.#network.isDrained());
     // A message that was read during the check may already have left the inbox.
-    if (activity !== countActivity()) return;
+    const isIdle = isDrained && activity === countActivity();
+    if (endsOnAgreement ? agreement === undefined : !isIdle) return;
     await store.idle.answer(group, wave, {
+      isIdle,
+      agreement,
       generation,
       activity,
       robotsComplete,

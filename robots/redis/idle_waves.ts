@@ -22,8 +22,15 @@ export interface WaveVerdict {
   readonly hasStopped: boolean;
 }
 
-/** The state of a process whose robots are all idle, and have no message to send or read. */
+/**
+ * A process's answer to a wave. It answers only while it is idle, unless crashes have split the graph
+ * of a protocol that promises convergence.
+ */
 export interface IdleState {
+  /** Whether its robots are all idle, and it has no message to send or read. */
+  readonly isIdle: boolean;
+  /** Present once crashes have split the graph, while its survivors are up; see process/agreement.ts. */
+  readonly agreement?: { readonly components: number; readonly checksum: number } | undefined;
   readonly generation: number;
   /** A counter that grows with every message sent or read, and every start of a robot. */
   readonly activity: number;

@@ -10,6 +10,7 @@ import { RUN_CONFIG } from "../../support/run_config.ts";
 
 const CONFIG = { ...RUN_CONFIG, robots: 3, secret: { ...RUN_CONFIG.secret, wordCount: 2 } };
 const IDLE: IdleState = {
+  isIdle: true,
   generation: 1,
   activity: 1,
   robotsComplete: 0,
