@@ -311,12 +311,11 @@ function announceFaults(
 }
 
 /** Warns if robots will be killed so often that the run may never finish. */
-function warnOnFrequentKills({ killEveryMs, hosted, robots }: RunOptions): void {
-  const killed = hosted || robots;
-  const minimumMs = killEveryMsMin(killed);
+function warnOnFrequentKills({ killEveryMs, robots }: RunOptions): void {
+  const minimumMs = killEveryMsMin(robots);
   if (killEveryMs === undefined || killEveryMs >= minimumMs) return;
   printNotice(
-    `warning: with --kill-every ${durationArgument(killEveryMs)}, the ${killed} robots have an average uptime of ${formatDuration(killEveryMs * killed)}. Restarts are increasingly delayed when uptime is below ${formatDuration(HEALTHY_MS)}, so the run may never finish. Set --kill-every to at least ${durationArgument(minimumMs)}`,
+    `warning: with --kill-every ${durationArgument(killEveryMs)}, the ${robots} robots have an average uptime of ${formatDuration(killEveryMs * robots)}. Restarts are increasingly delayed when uptime is below ${formatDuration(HEALTHY_MS)}, so the run may never finish. Set --kill-every to at least ${durationArgument(minimumMs)}`,
   );
 }
 

@@ -12,6 +12,7 @@ import type { Host } from "../host/host.ts";
 import { DisruptionBudget, startRandomKills } from "./random_kills.ts";
 import { type ControlCommand, sendControl } from "../host/control.ts";
 import type { RobotId } from "../../lib/ids.ts";
+import { groupOf } from "../../robots/redis/robot_groups.ts";
 
 export interface NemesesOptions extends Omit<FaultNemesisOptions, "executeLocally"> {
   /** The host in this process, if any. Commands for its robots bypass Redis. */
@@ -57,7 +58,7 @@ export class Nemeses {
   }
 
   start(): void {
-    const { killEveryMs: everyMs, host, store, config, elapsedMs } = this.#options;
+    const { killEveryMs: everyMs, store, config, elapsedMs } = this.#options;
     this.#faults.start();
     if (everyMs === undefined || this.#isWritten) return;
     this.#stopKilling = startRandomKills({
@@ -66,12 +67,11 @@ export class Nemeses {
       budget: this.#budget,
       random: seededRandom(`${config.seed}:nemesis${this.#seedSuffix}`),
       // As in the simulator, a kill is skipped if its victim has crashed for good.
-      victims: async () =>
-        host?.robots.concat(this.#options.crashedHere?.() ?? []) ?? [
-          ...(await store.roster.all()).keys(),
-        ],
+      // Robots that are down or on other hosts are drawn too, so that each has the same risk.
+      victims: () => store.roster.slots(),
       kill: async (robot) => {
-        if (await store.isReplaced()) return;
+        const entry = await store.roster.get(groupOf(config, robot));
+        if (entry?.state !== "running" || (await store.isReplaced())) return;
         const command = { command: "kill", robot, reason: describeRandomKills(everyMs) } as const;
         if (!this.#executeLocally(command)) await sendControl(store, command);
       },

@@ -300,8 +300,8 @@ export class RobotGroup {
     }
     // Check this after the fault plan, so that faults set during the wait apply to the first tick.
     this.#scheduleGossip();
-    // There are no ticks yet that would restart a killed robot.
-    if (this.#stage === "waiting") this.#members.restartDue();
+    // Before time zero or with a long interval, no tick would restart a killed robot in time.
+    this.#members.restartDue();
     await this.#claimant.poll(this.#members.progress().robotsComplete);
     await this.#answerWave();
   }

@@ -11,7 +11,7 @@ import { advance, useVirtualTime } from "../../support/virtual_time.ts";
 const KILL = { command: "kill", robot: r1, reason: "kill a robot every 100 ms" };
 
 async function setUp(options: Partial<NemesesOptions> = {}) {
-  const { store } = await makeRun();
+  const { store } = await makeRun({ robots: 1 });
   await store.roster.set(r1, { host: "h", pid: 1, generation: 1, state: "running" });
   const control = new ControlReader(store.redis, store.keys);
   await control.read();
@@ -29,7 +29,11 @@ async function setUp(options: Partial<NemesesOptions> = {}) {
     ...options,
   });
   nemeses.start();
-  return { nemeses, nextCommands: () => advance(store.redis, 100).then(() => control.read()) };
+  return {
+    store,
+    nemeses,
+    nextCommands: () => advance(store.redis, 100).then(() => control.read()),
+  };
 }
 
 test("kills through Redis, except while too many are down or after the result is written", async () => {
@@ -43,12 +47,20 @@ test("kills through Redis, except while too many are down or after the result is
 test("kills a local robot directly, and cancels both timers on stop()", async () => {
   const execute = vi.fn<Host["execute"]>(() => true);
   const { nemeses, nextCommands } = await setUp({
-    host: { robots: [r1], execute } as unknown as Host,
+    host: { execute } as unknown as Host,
   });
   expect([await nextCommands(), execute.mock.calls]).toEqual([[], [[KILL]]]);
   const timers = vi.getTimerCount();
   await nemeses.stop();
   expect(vi.getTimerCount()).toBe(timers - 2);
+});
+
+test("kills the robots of other hosts too, unless they are already down", async () => {
+  const host = { robots: [], execute: () => false } as unknown as Host;
+  const { store, nextCommands } = await setUp({ host });
+  expect(await nextCommands()).toEqual([KILL]);
+  await store.roster.set(r1, { host: "h", pid: 1, generation: 1, state: "restarting" });
+  expect(await nextCommands()).toEqual([]);
 });
 
 test.each([
