@@ -92,8 +92,6 @@ export const RECIPIENT_CRASHED = "recipient has crashed for good";
 
 /** The type of an event's `reason`. Code branches on this, never on the wording. */
 export type EventCause =
-  /** `stopped`: a robot's protocol was not idle. Anti-entropy, which never is, omits this. */
-  | "active"
   /** `died`: inferred from an expired lease, and revoked if the process reports again. */
   | "host-gone"
   /** `died`: a stopping host has left the robot to the others. */

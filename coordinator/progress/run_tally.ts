@@ -97,8 +97,6 @@ export class RunTally {
   };
   /** Number of messages sent under each name. Anti-entropy does not name its messages. */
   readonly messagesByName = new Map<string, number>();
-  /** Whether a process was stopped after the winner's claim, while its protocol was not idle. */
-  isCutShort = false;
   /** State of each process, keyed by the name of its robot or group. */
   readonly robots = new Map<string, RobotTally>();
   /** Maps each fault rule's description to the number of times the rule fired. */
@@ -313,7 +311,6 @@ export class RunTally {
         robot.hindrance = undefined;
         break;
       case "stopped":
-        this.isCutShort ||= event.cause === "active" && this.winner !== undefined;
         // Ignore late events that the robot sent before its latest restart.
         robot.stopped ||= !isMember && (event.generation ?? 0) === robot.generation;
         break;

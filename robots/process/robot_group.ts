@@ -244,12 +244,10 @@ export class RobotGroup {
     const { reporter } = this.#context;
     this.#stage = "closed";
     for (const timer of this.#timers) clearInterval(timer);
-    const activity =
-      this.#context.runner && !this.#members.isIdle(false) && ({ cause: "active" } as const);
     this.#members.close();
     await Promise.all([this.#claimant.close(), this.#network.close()]);
     const { known, total } = this.#members.progress();
-    reporter.record("stopped", { alone: true, fields: { known, total, ...activity } });
+    reporter.record("stopped", { alone: true, fields: { known, total } });
     await reporter.send().catch(ignoreOutage);
   }
 
