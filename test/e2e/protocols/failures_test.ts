@@ -37,10 +37,20 @@ for (const [rows, tier] of byTier([false], [true]))
     },
   );
 
-test("a win during a rumor says that the totals are partial", LONG, async () => {
+test("a win during a rumor says that the totals may be partial", LONG, async () => {
   const { run } = await setUp();
-  const { stderr } = await finish(run(`--protocol rumor:k=10000 ${GROUP} ${ONE_WORD}`));
-  expect(stderr).toContain("the totals are partial");
+  const { stderr } = await finish(run(`--protocol rumor:k=10000 ${GROUP}`));
+  expect(stderr).toContain("the totals may be partial");
+});
+
+test("a timeout says that --wait-for-all was waiting for a rumor to stop", LONG, async () => {
+  const { run } = await setUp();
+  const result = await finish(
+    run(`--protocol rumor:k=10000 ${GROUP} ${ONE_WORD} --timeout 20s`),
+    1,
+  );
+  expect(result.hasStopped).toBe(false);
+  expect(result.stderr).toMatch(/the run failed: .*waiting for the protocol rumor to stop/);
 });
 
 test.each(["delay", "slow", "late-start"])(

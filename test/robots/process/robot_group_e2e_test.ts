@@ -4,6 +4,7 @@ import { describe, expect, test, vi } from "vitest";
 import type { EventKind } from "../../../lib/events.ts";
 import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { robotId } from "../../../lib/ids.ts";
+import { hearsay } from "../../../proto/gen/hearsay.js";
 import {
   type GroupEnd,
   RobotGroup,
@@ -17,13 +18,20 @@ import { encodeUpdate } from "../../../robots/secret/codec.ts";
 import { r1, r2 } from "../../cli/fixture.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { advance } from "../../support/virtual_time.ts";
-import { ALL_WORDS, FORGED_WORDS, interceptNetwork, LARGE_SECRET, makeProcess } from "./fixture.ts";
+import {
+  ALL_WORDS,
+  encoded,
+  FORGED_WORDS,
+  interceptNetwork,
+  LARGE_SECRET,
+  makeProcess,
+} from "./fixture.ts";
 
 const POLL_MS = 250;
 const LOSSY: FaultPlan = { rules: [{ kind: "tick-loss", rate: 1 }] };
 
 async function setUp(name = "r1", config: Partial<RunConfig> = {}) {
-  const { store, context, network, logs } = await makeProcess(name, {
+  const { store, context, network, logs, count } = await makeProcess(name, {
     robotsPerProcess: groupSize(name),
     ...config,
   });
@@ -32,17 +40,19 @@ async function setUp(name = "r1", config: Partial<RunConfig> = {}) {
   const ends: GroupEnd[] = [];
   const dir = tempDirectory();
   const createNetwork = vi.fn<RobotGroupOptions["createNetwork"]>(() => network);
-  const load = () => RobotGroup.load({ ...context, createNetwork, host: "here", dir });
+  const load = (generation = 1) =>
+    RobotGroup.load({ ...context, generation, createNetwork, host: "here", dir });
   return {
     ...interceptNetwork(network),
     network,
     reporter: () => createNetwork.mock.lastCall![0].reporter,
     store,
     logs,
+    count,
     ends,
     load,
-    start: async () => {
-      const group = await load();
+    start: async (generation = 1) => {
+      const group = await load(generation);
       void group.ended.then((end) => ends.push(end));
       await group.start();
       await advance(redis);
@@ -217,6 +227,70 @@ describe("following the run", () => {
     await poll(2);
     expect(polls).toHaveBeenCalledOnce();
   });
+});
+
+describe("a protocol", () => {
+  const FLOOD = { name: "flood", parameters: {}, promisesConvergence: false };
+
+  test("starts at time zero, without a tick or a poll", async () => {
+    const { store, start, sent } = await setUp("r1", { protocol: FLOOD, startsPaused: true });
+    const group = await start();
+    await store.start(1000);
+    await group.poll();
+    vi.spyOn(store, "poll").mockReturnValue(new Promise(() => {}));
+    expect(sent).toEqual([]);
+    await advance(store.redis, 1001);
+    expect(sent).toHaveLength(3);
+  });
+
+  test.each([
+    [false, 3],
+    [true, 6],
+  ])("whose promise is %s sends %i messages in two generations", async (promises, messages) => {
+    const protocol = { ...FLOOD, promisesConvergence: promises };
+    const { store, start, sent, poll } = await setUp("r1", { protocol, startsPaused: true });
+    // The first process is replaced before time zero, so it does not count.
+    await (await start()).close();
+    await store.start();
+    for (const generation of [2, 3]) {
+      const group = await start(generation);
+      await poll(5);
+      await group.close();
+    }
+    expect(sent).toHaveLength(messages);
+  });
+
+  test("does not publish a share again when one robot of a group restarts", async () => {
+    const { start, sent, poll, reported } = await setUp("r1-r2", { protocol: FLOOD });
+    (await start()).execute({ command: "kill", robot: r1 });
+    await poll(3);
+    expect([sent.length, (await reported("restarted")).length]).toEqual([6, 1]);
+  });
+
+  test("does not count its own echoed words as redundant", async () => {
+    const { start, deliver, reporter } = await setUp("r1-r2", { protocol: FLOOD });
+    await start();
+    deliver(r2, ALL_WORDS);
+    expect(reporter().timeline.samples.at(-1)).toMatchObject({ received: 1, redundantWords: 0 });
+  });
+});
+
+test.each(["r1", "r1-r2"])("%s loses only the messages from before it has loaded", async (name) => {
+  const { store, load, network, count } = await setUp(name);
+  const inbox = store.keys.inbox(robotId(name), await store.layout());
+  const body = Buffer.from(hearsay.v1.Batch.encode({ envelopes: [encoded([])] }).finish());
+  const send = () => store.redis.xadd(inbox, "*", "to", r1, "body", body);
+  await Promise.all([send(), send()]);
+  await load();
+  const id = await send();
+  vi.spyOn(network, "start").mockRestore();
+  const first = Promise.withResolvers<string>();
+  network.start((_to, _bytes, source) => {
+    first.resolve(source);
+    return true;
+  });
+  expect([await first.promise, count("lost")]).toEqual([id, 2]);
+  await network.close();
 });
 
 describe("ending", () => {

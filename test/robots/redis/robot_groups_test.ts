@@ -11,7 +11,11 @@ import {
   groupOf,
   groupSize,
   membersOf,
+  batchMs,
+  tickOffsetsMs,
+  tickPhaseMs,
 } from "../../../robots/redis/robot_groups.ts";
+import { RUN_CONFIG } from "../../support/run_config.ts";
 import { robotId } from "../../../lib/ids.ts";
 import { Roster } from "../../../robots/engine/roster.ts";
 import { NumberedRoster, slotNames } from "../../../robots/redis/robot_names.ts";
@@ -60,4 +64,21 @@ test("finds the index of a group from its name or a member's, and from no other 
 test("finds the group of a range only if it contains the whole range", () => {
   const layout = { robots: 8, robotsPerProcess: 4 };
   expect(["r6-r8", "r4-r5"].map((name) => groupOf(layout, name))).toEqual(["r5-r8", "r4-r5"]);
+});
+
+test.each([
+  { topology: { name: "ring", parameters: {} } },
+  { protocol: { name: "rumor", parameters: {}, promisesConvergence: false } },
+] as const)("ticks and batches depend neither on grouping nor on numbers with %j", (settings) => {
+  const timingOf = (robotsPerProcess: number) => {
+    const run = { ...RUN_CONFIG, ...settings, robots: 1000, robotsPerProcess };
+    const phasesMs = groupNames(run).flatMap((group) =>
+      tickOffsetsMs(run, group).map((offsetMs) => tickPhaseMs(run, group) + offsetMs),
+    );
+    return { phasesMs, batchMs: batchMs(run) };
+  };
+  for (const size of [2, 333, 1000]) expect(timingOf(size)).toEqual(timingOf(1));
+  const { phasesMs } = timingOf(1);
+  const ascents = phasesMs.slice(1).filter((phaseMs, i) => phaseMs > phasesMs[i]!);
+  expect(ascents.length / 1000).toBeCloseTo(0.5, 1);
 });
