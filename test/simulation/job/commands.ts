@@ -86,6 +86,12 @@ function settingsOf(scenario: JobScenario): Variables {
       HEARSAY_TIMEOUT: isCoordinatorReplaced ? "24h" : "10m",
     }),
     ...scenario.settings,
+    ...(scenario.crashStop && {
+      HEARSAY_FAULTS: JSON.stringify({ rules: [{ kind: "crash-stop", ...scenario.crashStop }] }),
+      HEARSAY_LOSS: "0.1",
+      // There may be only one survivor.
+      HEARSAY_COPIES: "1",
+    }),
   };
 }
 

@@ -190,7 +190,12 @@ export class JobInvariants {
     const placement = robots
       .map(({ robot, host, pid }) => `${robot} on ${host} (${pid})`)
       .join(", ");
-    const { groupCount, hosts } = this.#scenario;
+    const { hosts, crashStop } = this.#scenario;
+    const groupCount = this.#scenario.groupCount - (crashStop ? 1 : 0);
+    assert.ok(
+      !crashStop || !robots.some(({ robot }) => /^r1\b/.test(robot)),
+      `r1 runs after it has crashed for good: ${placement}`,
+    );
     const names = new Set(robots.map(({ robot }) => robot));
     assert.ok(
       names.size === groupCount && robots.length === groupCount,
@@ -203,6 +208,8 @@ export class JobInvariants {
     const loads = hosts
       .filter((name) => !this.#isFailing(name))
       .map((name) => robots.filter(({ host }) => host === name).length);
+    // A process that has crashed for good keeps its place, so that no survivor has to move.
+    if (crashStop && loads.length > 0) loads[loads.indexOf(Math.min(...loads))]! += 1;
     assert.ok(Math.max(...loads) - Math.min(...loads) <= 1, `the load is uneven: ${placement}`);
   }
 
@@ -295,7 +302,8 @@ export class JobInvariants {
     result,
     messages,
   }: Summary): Partial<Record<keyof RunResult, boolean>> {
-    const { groupCount, robotsPerProcess, isCoordinatorReplaced } = this.#scenario;
+    const { groupCount, robotsPerProcess, isCoordinatorReplaced, crashStop } = this.#scenario;
+    const survivors = groupCount * robotsPerProcess - (crashStop?.robots.length ?? 0);
     const announcements = messages.filter((line) => line.includes("starting attempt"));
     const lastAttempt = messages.slice(messages.lastIndexOf(announcements.at(-1)!) + 1);
     const countShown = (pattern: RegExp): number =>
@@ -316,7 +324,12 @@ export class JobInvariants {
       sha256: result.sha256 === SECRET_SHA256,
       bytes: result.bytes === SECRET.length,
       robots: result.robots === groupCount * robotsPerProcess,
-      robotsComplete: isBetween(0, result.robotsComplete, result.robotsStarted),
+      robotsComplete: isBetween(
+        0,
+        result.robotsComplete,
+        Math.min(survivors, result.robotsStarted),
+      ),
+      measurements: (result.measurements?.survivors ?? survivors) === survivors,
       robotsStarted: isBetween(0, result.robotsStarted, result.robots),
       hosts:
         result.hosts.every(({ name }) => this.#files.has(name)) &&
@@ -386,6 +399,10 @@ export class JobInvariants {
   }
 
   #onWin(host: string, { robot, generation, winner }: LogEntry): void {
+    assert.ok(
+      !this.#scenario.crashStop?.robots.includes(winner),
+      `${winner} wins, but is no survivor`,
+    );
     this.attempts.onWin(this.#runIds.get(`${host}/${robot}/${generation}`), winner);
     assert.ok(!this.#isEndedByUser, `the run goes on after the user has ended it: ${winner} wins`);
   }

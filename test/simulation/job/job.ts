@@ -83,6 +83,7 @@ class JobRun {
     const invariants = this.#invariants;
     const { faults, platform } = this.#scenario;
     sim.count(`runs on ${platform}`);
+    if (this.#scenario.crashStop) sim.count("runs with permanent crashes");
     const watching = setInterval(() => invariants.attempts.watchRedis(), REDIS_CHECK_INTERVAL_MS);
     await this.#start();
     this.#begin("boot", REDIS);

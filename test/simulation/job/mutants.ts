@@ -5,7 +5,7 @@
  * @module
  */
 import type { Edit } from "../mutants/mutant.ts";
-import { drawSingleFailover, type Focus } from "./scenario.ts";
+import { drawCrashStop, drawSingleFailover, type Focus } from "./scenario.ts";
 
 export interface JobMutant {
   readonly name: string;
@@ -23,9 +23,45 @@ const ELECTION = "coordinator/host/election.js";
 const WINNER_KEY = "robots/redis/winner_key.js";
 const CONNECT = "robots/redis/connect.js";
 const RUN_STORE = "robots/redis/run_store.js";
+const SUPERVISOR = "coordinator/host/supervisor.js";
 const HOSTED_ROBOTS = "coordinator/policy/hosted_robots.js";
 
 export const JOB_MUTANTS: readonly JobMutant[] = [
+  {
+    name: "crashed_robot_is_restarted",
+    edits: [
+      { file: SUPERVISOR, find: "code === EXIT_CRASHED ||", replace: "" },
+      { file: SUPERVISOR, find: "return this.#crashes.hasCrashed(", replace: "return false && (" },
+    ],
+    violation: /runs after it has crashed for good/,
+    focus: (random) => ({ ...drawCrashStop(random), quietMs: 60_000 }),
+  },
+  {
+    name: "robot_wins_before_its_crash",
+    edits: [
+      { file: "robots/process/group_claimant.js", find: "!instance.survives", replace: "false" },
+    ],
+    violation: /wins, but is no survivor/,
+    focus: (random) => ({ ...drawCrashStop(random), quietMs: 300 }),
+  },
+  {
+    // One host takes all survivors, which exceeds the allowance for the process that has crashed.
+    name: "survivors_share_one_host",
+    edits: [
+      {
+        file: "coordinator/host/host.js",
+        find: "shares.get(this.#id) ?? 0",
+        replace: "this.#options.name === 'a' ? slots.length : 0",
+      },
+    ],
+    violation: /the load is uneven/,
+    focus: (random) => ({
+      ...drawCrashStop(random, "shell"),
+      hosts: ["a", "b"],
+      groupCount: 4,
+      quietMs: 60_000,
+    }),
+  },
   {
     // The coordinator forgets the win that it has read, and does not wait for Redis to read it again.
     name: "won_run_reported_as_failed",

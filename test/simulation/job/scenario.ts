@@ -60,6 +60,8 @@ export interface JobScenario {
   readonly robotsPerProcess: number;
   readonly quietMs: number;
   readonly isSecretHidden: boolean;
+  /** The robots that crash for good, and when. Only the first process has no survivor. */
+  readonly crashStop?: { readonly robots: readonly string[]; readonly afterMs: number };
   /** Further variables for `hearsay run`. */
   readonly settings: Readonly<Record<string, string>>;
   /** The time from a machine's boot to the start of its command. @default 0 */
@@ -104,10 +106,24 @@ export function drawScenario(random: Random, focus?: Focus): JobScenario {
     drawUserAction,
     drawUserAction,
   ]);
-  const scenario = focus(random);
+  const drawn = focus(random);
   // Compression would hide words from the observer.
   const redisConfig = { hz: pick(random, [10, 100]), rdbcompression: "no" };
+  const scenario = random() < 0.25 ? withCrashStop(drawn, random) : drawn;
   return { ...scenario, redisConfig: { ...redisConfig, ...scenario.redisConfig } };
+}
+
+/** Draws any deployment with permanent crashes. */
+export function drawCrashStop(random: Random, platform?: JobScenario["platform"]): JobScenario {
+  return withCrashStop(drawMix(random, platform), random);
+}
+
+/** Lets the first process crash for good and, if robots are grouped, a part of the second. */
+function withCrashStop(scenario: JobScenario, random: Random): JobScenario {
+  const { robotsPerProcess } = scenario;
+  const length = robotsPerProcess + randomBelow(random, robotsPerProcess);
+  const robots = Array.from({ length }, (_, index) => `r${index + 1}`);
+  return { ...scenario, crashStop: { robots, afterMs: pick(random, [0, 0, 500, 3000]) } };
 }
 
 /** Draws any deployment with any faults. */
