@@ -4,6 +4,8 @@ import { RunTally } from "../../../coordinator/progress/run_tally.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { GossipTimeline } from "../../../lib/gossip/measurements.ts";
 import { measured, merged } from "../terminal/views.ts";
+import { RUN_CONFIG } from "../../support/run_config.ts";
+import { toWordSet } from "../../../lib/knowledge.ts";
 
 /** Measures a run of two groups of two robots, whose time zero is at 1,000 ms. */
 function measure(...events: HearsayEvent[]) {
@@ -66,4 +68,30 @@ test("keeps a day in fewer than 50,000 samples, each within 0.1% of its time", (
     errorMax = Math.max(errorMax, Math.abs(timeline.at(atMs).atMs / atMs - 1));
   expect(errorMax).toBeLessThan(0.001);
   expect(timeline.samples.length).toBeLessThan(50_000);
+});
+
+test.each<[string, number, Partial<HearsayEvent>, number | null]>([
+  ["is the larger count if only one of them received messages", 0, {}, 0.5],
+  ["is unknown if their words may overlap", 1, {}, null],
+  ["is 1 if every robot has been complete", 1, { completed: [1, 2] }, 1],
+])(
+  "with two generations of a group, the delivered fraction %s",
+  (_, received, fields, expected) => {
+    const tally = new RunTally(["r1-r2"], { ...RUN_CONFIG, robotsPerProcess: 2 });
+    tally.apply(measured("r1-r2", { 1: { received: 1 } }, { firstDeliveries: 3 }));
+    tally.apply(
+      measured("r1-r2", { 2: { received } }, { firstDeliveries: 2, generation: 2, ...fields }),
+    );
+    expect(tally.measure(0, 100)?.delivered).toBe(expected);
+  },
+);
+
+test("counts each word of a single robot once, in whichever generation it had it", () => {
+  const tally = new RunTally(["r1"], { ...RUN_CONFIG, robots: 1 });
+  for (const [i, word] of [0, 2, 2].entries()) {
+    const generation = i + 1;
+    tally.apply(merged("r1", 1, 3, { generation, learned: toWordSet([word]) }));
+    tally.apply(measured("r1", { 1: { received: 1 } }, { generation, firstDeliveries: 1 }));
+  }
+  expect(tally.measure(0, 100)?.delivered).toBe(2 / 3);
 });

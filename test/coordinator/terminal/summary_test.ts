@@ -27,7 +27,7 @@ const MEASUREMENTS = {
   p99: READING,
   all: READING,
   end: { ...READING, messagesPerRobot: 123.4 },
-  survivors: 3,
+  survivors: 10,
   delivered: 1,
   residue: 0,
 };
@@ -145,7 +145,7 @@ test("formats the summary of a failed run", () => {
       ...MEASUREMENTS,
       p99: null,
       all: null,
-      survivors: 3,
+      survivors: 10,
       delivered: 1,
       residue: 0.1,
     },
@@ -157,7 +157,7 @@ test("formats the summary of a failed run", () => {
   expect(lines).toContain("   sha256     none");
   expect(lines).toContain("   converged  not before the run ended");
   expect(lines.join("\n")).toMatch(
-    /99% not reached · 10% never got the secret\n.*123.4 mess.* in [\d.]+ rounds/,
+    /99% not reached\s+10% never got the secret \(.* of words delivered\)\n.*123.4 mess.* in the first [\d.]+ rounds/,
   );
 });
 

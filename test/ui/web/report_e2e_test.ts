@@ -83,3 +83,22 @@ describe("results.html", () => {
     expect(watched.errors).toEqual([]);
   });
 });
+
+it.for([
+  [10, "7 of 7"],
+  [2010, "1,407 of 1,407"],
+] as const)(
+  "counts only the survivors in the report of %i simulated robots",
+  async ([robots, count]) => {
+    const file = join(tempDirectory(), "run.html");
+    await hearsay([
+      ...`sim --robots ${robots} --words 2 --crash 0.3 --crash-at 200ms --report`.split(" "),
+      file,
+    ]);
+    const { page, errors } = await open(file);
+    await eventually(async () => /words(?! at)/.test((await page.textContent("#rings"))!));
+    expect(await page.textContent("#rings")).toContain(`${count} survivors know all 2 words`);
+    expect(await page.textContent("#costs")).toMatch(/per survivor:.* to converge/s);
+    expect(errors).toEqual([]);
+  },
+);
