@@ -173,9 +173,14 @@ export class RobotSupervisor {
 
   /** Renews the leases, gives up those that another host has taken, and updates the roster. */
   async refresh(): Promise<void> {
-    // A paused process could not exit.
-    for (const child of this.robots.children)
-      if (this.hasCrashedForGood(child.robot)) child.resume();
+    for (const robot of this.robots.held.filter((each) => this.hasCrashedForGood(each))) {
+      // A paused process could not exit, and one that is down would keep its lease until its restart.
+      const record = this.robots.recordOf(robot);
+      record.child?.resume();
+      if (record.state !== "restarting") continue;
+      this.robots.leaseLost(robot);
+      await this.#leases.release(robot, this.#host.id);
+    }
     const held = new Map(this.robots.held.map((robot) => [robot, this.#host.id]));
     for (const robot of await this.#leases.renew(held)) {
       this.#options.logger.warn({ event: "lease-lost", robot });

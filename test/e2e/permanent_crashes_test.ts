@@ -59,9 +59,8 @@ test("with --crash 0.3, the simulator's victims exit for good, and a survivor wr
 
   const report = readFileSync(join(dirname(result.copy!), "report.html"), "utf8");
   expect(report).toMatch(/ run [^<]*--crash 0.3[^<]*--sources 5/);
-  const [, command] = /id="sim-command".* (sim [^<]*--crash 0.3[^<]*--sources 5[^<]*)/.exec(
-    report,
-  )!;
+  const [, command] = /id="sim-command".* (sim [^<]*)/.exec(report)!;
+  for (const option of ["--crash 0.3", "--sources 5"]) expect(command).toContain(option);
   const { stdout } = await start(`${command} --trace --json`).finished;
   const simulated = stdout
     .split("\n")

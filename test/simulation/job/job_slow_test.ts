@@ -25,10 +25,10 @@ const MUTANT_SEEDS_MAX = 300;
 /** A seed needs a few seconds of a core, which it shares with the other test files. */
 const MUTANT_OPTIONS = { timeout: MUTANT_SEEDS_MAX * 10_000 };
 
-/** Performs `hearsay run` with one fault in virtual time, and returns its result. */
-async function runWithFault(options: string, rule: Rule): Promise<RunResult> {
+/** Performs `hearsay run` with faults in virtual time, and returns its result. */
+async function runWithFault(options: string, ...rules: Rule[]): Promise<RunResult> {
   const directory = await installJob();
-  const faults = JSON.stringify({ rules: [rule] });
+  const faults = JSON.stringify({ rules });
   const command = `run --redis redis://redis --seed 1 --json --faults ${faults} ${options}`;
   const {
     runs: [run],
@@ -127,6 +127,22 @@ describe("the main job", REQUIRES_SIM_REDIS, () => {
       );
       expect(winnerOf({ ending })).toMatch(/r[12]/);
       expect(elapsedMs).toBeLessThan(convergedMs! + 5000);
+    },
+  );
+
+  test.for<Rule>([
+    { kind: "power-cut", robots: ["r1"], everyMs: 50, untilMs: 50, downMs: 60_000 },
+    { kind: "pause", robots: ["r1"], everyMs: 50, untilMs: 50, forMs: 60_000 },
+  ])(
+    "does not wait for the end of a $kind of a robot that has since crashed for good",
+    LONG,
+    async (rule) => {
+      const result = await runWithFault(
+        "--robots 3 --protocol flood --words 2 --wait-for-all --timeout 20s",
+        rule,
+        { kind: "crash-stop", robots: ["r1"], afterMs: 500 },
+      );
+      expect(result).toMatchObject({ ending: { kind: "won" }, down: [], restarts: 0 });
     },
   );
 

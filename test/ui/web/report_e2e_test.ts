@@ -96,7 +96,7 @@ it.for([
       file,
     ]);
     const { page, errors } = await open(file);
-    await eventually(async () => /words(?! at)/.test((await page.textContent("#rings"))!));
+    await eventually(async () => /2 words(?! at)/.test((await page.textContent("#rings"))!));
     expect(await page.textContent("#rings")).toContain(`${count} survivors know all 2 words`);
     expect(await page.textContent("#costs")).toMatch(/per survivor:.* to converge/s);
     expect(errors).toEqual([]);
