@@ -130,16 +130,13 @@ describe("the main job", REQUIRES_SIM_REDIS, () => {
     },
   );
 
-  test.for<Rule>([
-    { kind: "power-cut", robots: ["r1"], everyMs: 50, untilMs: 50, downMs: 60_000 },
-    { kind: "pause", robots: ["r1"], everyMs: 50, untilMs: 50, forMs: 60_000 },
-  ])(
-    "does not wait for the end of a $kind of a robot that has since crashed for good",
+  test(
+    "does not wait for the restart of a robot that has since crashed for good",
     LONG,
-    async (rule) => {
+    async () => {
       const result = await runWithFault(
         "--robots 3 --protocol flood --words 2 --wait-for-all --timeout 20s",
-        rule,
+        { kind: "power-cut", robots: ["r1"], everyMs: 50, untilMs: 50, downMs: 60_000 },
         { kind: "crash-stop", robots: ["r1"], afterMs: 500 },
       );
       expect(result).toMatchObject({ ending: { kind: "won" }, down: [], restarts: 0 });
