@@ -129,7 +129,9 @@ export class RunReport {
         ["complete at the end", formatThousands(result.robotsComplete)],
         [
           "converged",
-          diedOut && !measurements?.all ? "no, gossip died out" : describeConvergence(result),
+          diedOut && !measurements?.all
+            ? `no, ${diedOut.components ? "the graph was split" : "gossip died out"}`
+            : describeConvergence(result),
         ],
         ["startup", formatDuration(result.startupMs)],
         ["duration", formatDuration(elapsedMs)],
