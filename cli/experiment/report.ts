@@ -54,28 +54,29 @@ export function summaryLines(summary: ExperimentSummary, output: Output): string
 /** Returns the lines of one table, or of several if the measurements do not fit side by side. */
 export function summaryTables(summary: ExperimentSummary, output: Output): string[][] {
   const { combinations } = summary;
-  const linesOf = (measures: readonly MeasureName[], isFirst: boolean): string[] => {
-    const columns = [
-      ...factorColumns(summary),
-      ...(isFirst ? countColumns(summary) : []),
-      ...measureColumns(summary, measures),
-    ];
+  const linesOf = (items: readonly TableItem[]): string[] => {
+    const measures = items.filter((item) => typeof item === "string");
+    const counts = items.filter((item) => typeof item !== "string");
+    const columns = [...factorColumns(summary), ...counts, ...measureColumns(summary, measures)];
     const rows = combinations.map((each) => columns.map(({ cell }) => cell(each)));
     return table(columns, rows, output);
   };
-  const fits = (measures: readonly MeasureName[], isFirst: boolean): boolean =>
-    linesOf(measures, isFirst).every((line) => stripEscapes(line).length <= columnsOf(output));
-  const groups = shownMeasures(summary).flatMap((group) =>
-    fits(group, false) ? [group] : group.map((name) => [name]),
+  const fits = (items: readonly TableItem[]): boolean =>
+    linesOf(items).every((line) => stripEscapes(line).length <= columnsOf(output));
+  const groups = [countColumns(summary), ...shownMeasures(summary)].flatMap(
+    (group): TableItem[][] => (fits(group) ? [group] : group.map((item) => [item])),
   );
-  const tables: MeasureName[][] = [[]];
+  const tables: TableItem[][] = [];
   for (const group of groups) {
-    const last = tables.at(-1)!;
-    if (fits([...last, ...group], tables.length === 1)) last.push(...group);
+    const last = tables.at(-1);
+    if (last && fits([...last, ...group])) last.push(...group);
     else tables.push(group);
   }
-  return tables.map((measures, i) => linesOf(measures, i === 0));
+  return tables.map(linesOf);
 }
+
+/** A column of counts, or a measurement, whose columns depend on the others in its table. */
+type TableItem = SummaryColumn | MeasureName;
 
 interface SummaryColumn {
   readonly title: string;

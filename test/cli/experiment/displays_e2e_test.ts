@@ -104,3 +104,10 @@ test("a graph that crashes have disconnected is a result", async () => {
   expect([code, stderr, summary.measure]).toEqual([0, "", "delivered"]);
   expect(table).toMatch(/survivors +converged +disconnected.*\nanti-entropy +28 +0\/2 +2/);
 });
+
+test("counts that do not fit beside many factors move to the next table", async () => {
+  const { table } = await displays(
+    "--protocol anti-entropy,flood --topology ring,random-regular --crash 0,0.5 --gossip-interval 50ms,1s --seeds 1",
+  );
+  expect(table).toMatch(/converged\n[^]*disconnected/);
+});

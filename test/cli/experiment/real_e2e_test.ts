@@ -52,6 +52,18 @@ test("a failed run on the private Redis is one row, and the next one is measured
   expect([faults, seed]).toEqual([[], "1"]);
 });
 
+test("a real flood on a ring that crashes have split has the simulated coverage and totals", async () => {
+  const cwd = tempDirectory();
+  await realRows(
+    "--protocol flood --topology ring --robots 20 --robots-per-process 20 --crash 0.3 --sources 1 --words 2 --seeds 1",
+    cwd,
+  );
+  const columns = ["status", "survivors", "delivered", "residue", "messages_per_robot", "traffic"];
+  const [simulated, real] = readCsv(cwd).rows.map((row) => columns.map((name) => row[name]));
+  expect(real).toEqual(simulated);
+  expect(real!.slice(0, 2)).toEqual(["disconnected", "14"]);
+});
+
 test("two repeating hosts carry one run after another", async () => {
   const run = freshRun();
   for (const name of ["a", "b"]) {

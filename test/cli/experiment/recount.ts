@@ -42,6 +42,7 @@ export function recount(
   const lastCoverage = promisesConvergence && target ? targetCoverage : 1;
   const ifFinished = (value: number) => (lastCoverage === 1 ? value : undefined);
   const deliveries = [...everKnown.values()].reduce((sum, known) => sum + known.size, 0);
+  // This assumes that no survivor of a split graph forgets words in a restart.
   const wordsOf = (robot: number) => [...everKnown.get(robot)!].sort((a, b) => a - b).join();
   const isDisconnected =
     everComplete.size < survivors.size &&
