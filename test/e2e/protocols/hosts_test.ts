@@ -84,7 +84,7 @@ test(
     await first.finished;
 
     expect((await coordinate("other.ts", "ring.txt").finished).stderr).toMatch(
-      /--protocol.*--topology/,
+      /differs in the protocol.*--topology/,
     );
     const second = coordinate("copy.ts", "same.txt");
     await printed(second, "3 of 3 robots know every word");
