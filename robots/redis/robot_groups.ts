@@ -8,13 +8,20 @@ import { numberOf, type RobotId, robotName } from "../../lib/ids.ts";
 import { KeyedRandom } from "../../lib/random.ts";
 import { isAntiEntropy } from "../protocols/choice.ts";
 import type { RunConfig } from "./run_config.ts";
-import { overlapOf, parseRange, rangeName, ROBOTS_PER_PROCESS_MAX } from "../../lib/robot_list.ts";
+import {
+  namedSources,
+  overlapOf,
+  parseRange,
+  rangeName,
+  ROBOTS_PER_PROCESS_MAX,
+} from "../../lib/robot_list.ts";
 
 /** The settings that determine the groups. Every process derives the same groups from them. */
 export type GroupLayout = Pick<RunConfig, "robots" | "robotsPerProcess">;
 
 /** The settings that determine when each robot ticks. */
-type TickLayout = GroupLayout & Pick<RunConfig, "gossipMs" | "seed" | "protocol" | "topology">;
+type TickLayout = GroupLayout &
+  Pick<RunConfig, "gossipMs" | "seed" | "protocol" | "topology" | "sources">;
 
 /** The longest time that a tick or message is shifted, so that it can share a stream entry. */
 const BATCH_MS_MAX = 10;
@@ -110,9 +117,9 @@ export function batchMs(run: TickLayout): number {
   return Math.min(Math.ceil(run.robots / ROBOTS_PER_BATCH_MS), BATCH_MS_MAX);
 }
 
-/** Checks that every robot picks its peers uniformly among all others, regardless of their numbers. */
-function isSymmetric({ protocol, topology }: TickLayout): boolean {
-  return isAntiEntropy(protocol) && topology === undefined;
+/** Checks that a robot's number has no meaning to the protocol, the graph or the sources. */
+function isSymmetric({ protocol, topology, sources }: TickLayout): boolean {
+  return isAntiEntropy(protocol) && topology === undefined && !namedSources(sources);
 }
 
 function randomPhasesMs({ seed, gossipMs }: TickLayout, group: RobotId): number[] {

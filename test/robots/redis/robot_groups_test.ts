@@ -67,6 +67,7 @@ test("finds the group of a range only if it contains the whole range", () => {
 });
 
 test.each([
+  { sources: "r1" },
   { topology: { name: "ring", parameters: {} } },
   { protocol: { name: "rumor", parameters: {}, promisesConvergence: false } },
 ] as const)("ticks and batches depend neither on grouping nor on numbers with %j", (settings) => {
