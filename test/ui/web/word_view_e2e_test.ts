@@ -22,6 +22,7 @@ import { eventually } from "../../support/eventually.ts";
 import { hearsay, onSharedRedis, resultOf, tempDirectory } from "../../support/hearsay.ts";
 import { freshRun, openRedis, redisUrl } from "../../support/redis.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
+import { REPORTED_WORDS_MAX } from "../../../lib/knowledge.ts";
 
 let browser: Browser;
 beforeAll(async () => {
@@ -194,6 +195,8 @@ function expectedPaths(steps: readonly SimulationStep[], word: number) {
       names[robot] = `r${robot + 1}${step.generation > 1 ? ` (start ${step.generation})` : ""}`;
       if (step.knows!.includes(word)) learn({ names: [], lost: 0, waitMs: 0 });
     }
+    if (kind === "undelivered" && sent.has(step.messageId))
+      losses[step.peer] = (losses[step.peer] ?? 0) + 1;
     if (!("update" in step) || !step.update?.includes(word)) continue;
     const own = current.get(robot);
     const carried = sent.get(step.messageId)!;
@@ -224,9 +227,15 @@ it("shows the paths, waits and losses of a simulation with restarts", async () =
   const steps: SimulationStep[] = [];
   simulate(scenario, { recorder: (step) => steps.push(step) });
   const page = await simulatedRun(scenario);
-  for (const word of [7, 1099]) {
+  // The words must have a path with both a loss and a restart, which depends on the deal.
+  const words = Array.from({ length: scenario.words }, (_, word) => word).filter((word) =>
+    expectedPaths(steps, word).some(
+      ({ lost, names }) => lost > 0 && names.join().includes("start"),
+    ),
+  );
+  expect(words.at(-1)).toBeGreaterThan(REPORTED_WORDS_MAX);
+  for (const word of [words[0]!, words.at(-1)!]) {
     const paths = expectedPaths(steps, word);
-    expect(paths.some(({ lost, names }) => lost > 0 && names.join().includes("start"))).toBe(true);
     await page.fill("#word", String(word));
     for (const { robot, names, lost, waitMs } of paths) {
       await page.selectOption("#robot", `r${robot + 1}`);
