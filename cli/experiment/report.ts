@@ -10,7 +10,6 @@ import {
   explainCosts,
   formatEstimate,
   formatValue,
-  type MeanEstimate,
   type MeasureName,
   MEASURES,
   shortLevels,
@@ -54,29 +53,25 @@ export function summaryLines(summary: ExperimentSummary, output: Output): string
 /** Returns the lines of one table, or of several if the measurements do not fit side by side. */
 export function summaryTables(summary: ExperimentSummary, output: Output): string[][] {
   const { combinations } = summary;
-  const linesOf = (items: readonly TableItem[]): string[] => {
-    const measures = items.filter((item) => typeof item === "string");
-    const counts = items.filter((item) => typeof item !== "string");
-    const columns = [...factorColumns(summary), ...counts, ...measureColumns(summary, measures)];
+  const linesOf = (values: readonly SummaryColumn[]): string[] => {
+    const columns = [...factorColumns(summary), ...values];
     const rows = combinations.map((each) => columns.map(({ cell }) => cell(each)));
     return table(columns, rows, output);
   };
-  const fits = (items: readonly TableItem[]): boolean =>
-    linesOf(items).every((line) => stripEscapes(line).length <= columnsOf(output));
-  const groups = [countColumns(summary), ...shownMeasures(summary)].flatMap(
-    (group): TableItem[][] => (fits(group) ? [group] : group.map((item) => [item])),
-  );
-  const tables: TableItem[][] = [];
-  for (const group of groups) {
+  const fits = (values: readonly SummaryColumn[]): boolean =>
+    linesOf(values).every((line) => stripEscapes(line).length <= columnsOf(output));
+  const measured = shownMeasures(summary).flatMap((names) => {
+    const parts = names.map((name) => measureColumns(summary, name));
+    return fits(parts.flat()) ? [parts.flat()] : parts;
+  });
+  const tables: SummaryColumn[][] = [];
+  for (const group of [...countColumns(summary).map((column) => [column]), ...measured]) {
     const last = tables.at(-1);
     if (last && fits([...last, ...group])) last.push(...group);
     else tables.push(group);
   }
   return tables.map(linesOf);
 }
-
-/** A column of counts, or a measurement, whose columns depend on the others in its table. */
-type TableItem = SummaryColumn | MeasureName;
 
 interface SummaryColumn {
   readonly title: string;
@@ -139,36 +134,36 @@ function countColumns({ combinations, hasPermanentCrashes }: ExperimentSummary):
   return columns.map((column) => ({ ...column, right: true }));
 }
 
-function measureColumns(
-  summary: ExperimentSummary,
-  measures: readonly MeasureName[],
-): SummaryColumn[] {
-  const lastCost = measures.findLast((name) => MEASURES[name].kind === "cost");
-  return measures.flatMap((name) => {
-    const columns: SummaryColumn[] = [
-      {
-        title: name,
-        right: true,
-        cell: ({ estimates, runs }) => estimateCell(estimates[name], runs),
-      },
-    ];
-    if (summary.combinations.some(({ predictions }) => name in predictions))
-      columns.push({
-        title: "theory",
-        right: true,
-        cell: ({ predictions: { [name]: value } }) =>
-          value === undefined ? "-" : formatValue(value),
-      });
-    if (name === lastCost && costPeriods(summary).length > 1)
-      columns.push({ title: "costs", cell: ({ costPeriod }) => costPeriod.replace("-", " ") });
-    return columns;
-  });
+/** Returns the column of a measurement, and that of its prediction if there is one. */
+function measureColumns(summary: ExperimentSummary, name: MeasureName): SummaryColumn[] {
+  const showsPeriod = MEASURES[name].kind === "cost" && costPeriods(summary).length > 1;
+  const columns: SummaryColumn[] = [
+    { title: name, right: true, cell: (each) => estimateCell(each, name, showsPeriod) },
+  ];
+  if (summary.combinations.some(({ predictions }) => name in predictions))
+    columns.push({
+      title: "theory",
+      right: true,
+      cell: ({ predictions: { [name]: value } }) =>
+        value === undefined ? "-" : formatValue(value),
+    });
+  return columns;
 }
 
-function estimateCell(estimate: MeanEstimate | undefined, runs: number): Cell {
+function estimateCell(
+  { estimates, runs, costPeriod }: CombinationSummary,
+  name: MeasureName,
+  showsPeriod: boolean,
+): Cell {
+  const estimate = estimates[name];
   if (estimate === undefined) return "-";
   const isPartial = estimate.runs < runs;
-  return warnIf(isPartial, formatEstimate(estimate) + (isPartial ? ` (${estimate.runs})` : ""));
+  const parts = [
+    formatEstimate(estimate),
+    isPartial && `(${estimate.runs})`,
+    showsPeriod && costPeriod.replace("-", " ").padStart("to converge".length),
+  ];
+  return warnIf(isPartial, parts.filter(Boolean).join(" "));
 }
 
 function warnIf(isWarning: boolean, text: string): Cell {

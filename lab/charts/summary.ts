@@ -179,7 +179,7 @@ export function formatEstimate({ mean, margin, interval }: MeanEstimate): string
 export function formatValue(value: number, scale = value): string {
   let decimals = scale === 0 ? 0 : Math.max(0, 2 - Math.floor(Math.log10(scale)));
   // Rounding a fraction up to 1 would hide that some robots were missed.
-  while (scale < 1 - ROUNDING_ERROR && Number(scale.toFixed(decimals)) === 1) decimals += 1;
+  if (scale < 1 - ROUNDING_ERROR) while (Number(scale.toFixed(decimals)) === 1) decimals += 1;
   return value.toLocaleString("en-US", {
     minimumFractionDigits: decimals,
     maximumFractionDigits: decimals,

@@ -47,24 +47,25 @@ test("the residue of rumor mongering matches the prediction", async () => {
 });
 
 // Each value solves r = 1 - exp(-4 (1 - crash) r), the final size of an epidemic.
+// The runs vary more as more robots crash, so the mean then needs more seeds.
 test.each([
-  [0, 0.98],
-  [0.25, 0.94],
-  [0.5, 0.797],
+  [0, 0.98, 5],
+  [0.25, 0.94, 10],
+  [0.5, 0.797, 40],
 ])(
   "with --crash %f, forwarding once to four robots reaches %f of the survivors if it takes off",
-  async (crash, expected) => {
+  async (crash, expected, seeds) => {
     const cwd = tempDirectory();
     copyFileSync(
       new URL("../../../docs/examples/forward.mjs", import.meta.url),
       join(cwd, "forward.mjs"),
     );
     const { rows } = await experiment(
-      `--protocol forward.mjs:fanout=4 --robots 2000 --crash ${crash} ${ONE_WORD} --seeds 40`,
+      `--protocol forward.mjs:fanout=4 --robots 2000 --crash ${crash} ${ONE_WORD} --seeds ${seeds}`,
       cwd,
     );
     const tookOff = rows.map((row) => Number(row["delivered"])).filter((share) => share > 0.1);
-    expect(tookOff.length).toBeGreaterThan(30);
+    expect(tookOff.length).toBeGreaterThan(0.75 * seeds);
     expect(Math.abs(mean(tookOff) - expected)).toBeLessThan(0.01);
   },
 );
