@@ -19,6 +19,11 @@ const IDLE: IdleState = {
   canWin: false,
 };
 
+/** Returns the answer of a process that keeps gossiping on a split graph. */
+function active(checksum: number): Partial<IdleState> {
+  return { isIdle: false, agreement: { components: 2, checksum } };
+}
+
 async function setUp(settings: Partial<RunConfig> = {}) {
   const config = { ...CONFIG, ...settings };
   const store = new RunStore(await openRedis(), freshRun());
@@ -72,7 +77,6 @@ test("ends on a split graph once the checksums cancel and the crashed process is
   const { store, wave } = await setUp({
     crashPlan: { rules: [{ kind: "crash-stop", robots: ["r3"] }] },
   });
-  const active = (checksum: number) => ({ isIdle: false, agreement: { components: 2, checksum } });
   for (let i = 0; i < 2; i++) expect(await wave(active(5), active(6))).toBeUndefined();
   const lease = store.keys.lease(robotName(2));
   await store.redis.set(lease, "host");
