@@ -177,14 +177,16 @@ function stretch(rule: Rule, factor: number): Rule {
 }
 
 test("every kind of fault rule fires in a real run, and the result is correct", LONG, async () => {
-  expect(EVERY_KIND.map(({ kind }) => kind)).toEqual(RULE_KINDS);
-  const left = new Set<string>(RULE_KINDS);
+  // These rules need all four robots. permanent_crashes_test.ts covers the one that removes some.
+  const kinds = RULE_KINDS.filter((kind) => kind !== "crash-stop");
+  expect(EVERY_KIND.map(({ kind }) => kind)).toEqual(kinds);
+  const left = new Set<string>(kinds);
   // Robots that start slowly can miss a rule's time window, so retry with a stretched schedule.
   for (let times = 1; left.size > 0 && times <= STRETCH_MAX; times *= 2) {
     const { fired } = await waitForSuccess(
       await startRun(EVERY_KIND.map((rule) => stretch(rule, times))),
     );
-    for (const [i, kind] of RULE_KINDS.entries()) if (fired[i]! > 0) left.delete(kind);
+    for (const [i, kind] of kinds.entries()) if (fired[i]! > 0) left.delete(kind);
   }
   expect([...left]).toEqual([]);
 });

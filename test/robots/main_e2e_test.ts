@@ -68,7 +68,7 @@ test("reports an error until it can load, then runs the queued commands except t
   const { child, messages, joined, reported, exitCode } = spawnRobot(store);
   await eventually(() => JSON.stringify(messages).includes("WRONGTYPE"));
   child.send({ command: "tick" });
-  child.send({ command: "kill", robot: r1, forget: true });
+  child.send({ command: "kill", robot: r1, forMs: 600_000, forget: true });
   await store.redis.del(store.keys.shares);
   await joined();
   await eventually(() => JSON.stringify(messages.at(-1)) === '{"kind":"heartbeat"}');
@@ -78,8 +78,15 @@ test("reports an error until it can load, then runs the queued commands except t
   expect(kinds).toEqual(["started", "died", "stopped"]);
 });
 
+test("exits with code 70 because of a forged word", async () => {
+  const { store } = await makeRun();
+  const { joined, exitCode } = spawnRobot(store);
+  await joined();
+  await addToInbox(store, r1, [message(r2, FORGED_WORDS)]);
+  expect(await exitCode).toBe(EXIT_PANIC);
+});
+
 test.each<[number, string, (store: RunStore) => Promise<unknown>]>([
-  [EXIT_PANIC, "a forged word", (store) => addToInbox(store, r1, [message(r2, FORGED_WORDS)])],
   [
     EXIT_SUPERSEDED,
     "a newer generation",
