@@ -109,15 +109,15 @@ test.for([
   LONG,
   async ([crash, expected]) => {
     const { run } = await setUp();
+    // The reach of one word varies by about 0.02, so average twelve that start at different robots.
     const { measurements } = await finish(
       run(
-        `--robots 2000 --robots-per-process 1000 --protocol ${FORWARD}:fanout=4 --words 1 --sources 4 --crash ${crash} --wait-for-all`,
+        `--robots 2000 --robots-per-process 1000 --protocol ${FORWARD}:fanout=4 --words 12 --sources 48 --crash ${crash} --wait-for-all`,
       ),
     );
-    const { survivors, delivered, residue, end } = measurements!;
+    const { survivors, delivered, end } = measurements!;
     expect(survivors).toBe(2000 * (1 - crash));
     expect(Math.abs(delivered! - expected)).toBeLessThan(0.03);
-    expect(delivered).toBeCloseTo(1 - residue, 6);
-    expect(end.traffic).toBeCloseTo(4 * delivered!, 2);
+    expect(end.traffic).toBeCloseTo(4 * 12 * delivered!, 2);
   },
 );

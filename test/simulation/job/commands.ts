@@ -57,7 +57,9 @@ function inShell(scenario: JobScenario): Commands {
 function inCompose(scenario: JobScenario): Commands {
   const variables = { ...LOGGING, ...settingsOf(scenario), HEARSAY_ROBOTS: "" };
   const { args, env } = containerOf("robot", variables);
-  return [{ args, env: { ...env, DNS_robot: scenario.hosts.join() } }];
+  // Compose would mount the plan as a file, but the command accepts its JSON as well.
+  const plan = { HEARSAY_FAULTS: settingsOf(scenario)["HEARSAY_FAULTS"] ?? "" };
+  return [{ args, env: { ...env, ...plan, DNS_robot: scenario.hosts.join() } }];
 }
 
 function inKubernetes(scenario: JobScenario): Commands {
