@@ -84,7 +84,7 @@ export function experimentCommand(): Command {
     .addOption(
       choiceOption(
         "--measure <name>",
-        "measurement to show first; by default rounds, or delivered if gossip misses survivors of --crash",
+        "measurement to show first (default: rounds, or delivered if gossip misses survivors of --crash)",
         measures,
       ),
     )
