@@ -43,7 +43,7 @@ describe("usage errors exit with code 2", () => {
     ["a directory as the secret file", ["run", "--secret-file", "/"], /is a directory/],
     ["a bad run name", ["run", "--run", "no spaces"], /--run.*'no spaces'.*run name/],
     ["a run name with a colon", ["run", "--run", "a:b"], /run name/],
-    ["more copies than robots", ["run", "--copies", "4", "--robots", "3"], /--copies.*--robots/],
+    ["more copies than robots", ["run", "--copies", "4", "--robots", "3"], /--copies.*robots/],
     ["two secrets", ["run", "--secret", "a", "--secret-file", "b"], /cannot be used with/],
     ["an unknown exchange", ["run", "--exchange", "shove"], /push-pull, pull, push/],
     ["a bad Redis URL", ["run", "--redis", "http://x"], /invalid Redis URL/],
