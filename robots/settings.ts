@@ -99,13 +99,6 @@ export const SETTINGS = {
     acceptsNone: true,
     partOf: "faults",
   },
-  crash: {
-    flag: "--crash",
-    group: "Common options",
-    description: "fraction of robots that fail for good; the results concern the survivors",
-    type: "fraction",
-    partOf: "faults",
-  },
   seed: {
     flag: "--seed",
     group: "Common options",
@@ -281,6 +274,13 @@ export const SETTINGS = {
     ...FAULT_RATE,
     flag: "--saturate",
     description: "fraction of messages to reject as if the receiver's inbox were full",
+  },
+  crash: {
+    flag: "--crash",
+    group: "More faults",
+    description: "fraction of robots that fail for good; the results concern the survivors",
+    type: "fraction",
+    partOf: "faults",
   },
   crashAtMs: {
     flag: "--crash-at",

@@ -6,7 +6,6 @@
  */
 import type { Bitset } from "../../robots/secret/bitset.ts";
 import type { IndexedValue } from "../../robots/secret/write_once_map.ts";
-import type { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
 import type { Graph } from "../../lib/gossip/topology.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import type { GossipMessage } from "../../robots/engine/message.ts";
@@ -22,8 +21,12 @@ export interface GroundTruth {
   readonly protocol: ProtocolChoice;
   /** Absent for the complete graph. */
   readonly graph?: Graph | undefined;
-  /** @default none */
-  readonly crashes?: PermanentCrashes;
+  /** The robots that crash for good, as in `PermanentCrashes`. @default none */
+  readonly crashes?: {
+    readonly survivors: number;
+    survives(robot: number): boolean;
+    timeMs(robot: number): number;
+  };
   readonly quietMs: number;
   readonly inboxMax: number;
   /**

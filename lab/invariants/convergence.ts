@@ -86,8 +86,8 @@ export class Convergence extends Findings implements Checker {
   }
 
   #isCutOff({ index, known }: RobotView, views: readonly (RobotView | undefined)[]): boolean {
-    const { graph, crashes } = this.#truth;
-    if (!graph || !crashes?.schedule.length) return false;
+    const { graph, crashes, robots } = this.#truth;
+    if (!graph || (crashes?.survivors ?? robots) === robots) return false;
     return !graph.neighbors(index).some((other) => views[other]?.known.exceeds(known));
   }
 }

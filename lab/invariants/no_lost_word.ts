@@ -37,8 +37,8 @@ export class NoLostWord extends Findings implements Checker {
     this.#copyCounts = new Int32Array(words.length);
     this.#shareSeen = new Uint8Array(robots);
     // A share does not outlast a robot that crashes for good, so it does not count as a copy.
-    for (const crash of crashes?.schedule ?? [])
-      for (const robot of crash.robots) this.#shareSeen[robot] = 1;
+    for (let robot = 0; robot < robots; robot++)
+      if (crashes?.survives(robot) === false) this.#shareSeen[robot] = 1;
     this.#unseenRobotCount = crashes?.survivors ?? robots;
   }
 

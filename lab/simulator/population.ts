@@ -146,12 +146,12 @@ export class Population {
   }
 
   /** Returns how far the secret has spread among the survivors. One that is down knows nothing. */
-  coverage(): DieOut {
+  coverage(hasChurn: boolean): DieOut {
     const counts = this.#survivorCounts((index) => this.#known(index));
     return {
       robotsComplete: counts.filter((count) => count === this.words.length).length,
       knownFraction: this.#fractionOf(counts),
-      ...(this.haveComponentsConverged() && { components: this.components!.count }),
+      ...(this.haveComponentsConverged(hasChurn) && { components: this.components!.count }),
     };
   }
 
@@ -160,17 +160,16 @@ export class Population {
     return this.#fractionOf(this.#survivorCounts((index) => this.#knownEver(index)));
   }
 
-  /** Checks whether the graph is split, and all robots in each component know the same words. */
-  haveComponentsConverged(): boolean {
-    if (this.components === undefined) return false;
-    const firsts: SecretSummary[] = [];
-    return this.components.labels.every((component, index) => {
-      if (component < 0) return true;
-      const known = this.#known(index);
-      if (known === undefined) return false;
-      const first = (firsts[component] ??= known.clone());
-      return known.count === first.count && !known.exceeds(first);
-    });
+  /**
+   * Checks whether the graph is split, and all robots in each component know the same words.
+   *
+   * @param hasChurn Whether robots keep crashing. It is then enough that they have had those words.
+   */
+  haveComponentsConverged(hasChurn: boolean): boolean {
+    return (
+      this.#doComponentsAgree((index) => this.#known(index)) ||
+      (hasChurn && this.#doComponentsAgree((index) => this.#knownEver(index)))
+    );
   }
 
   /** Returns the content of a message, for display in traces. */
@@ -201,6 +200,18 @@ export class Population {
     const earlier = this.#knownEarlier.get(index);
     if (earlier && known) for (const word of known.toArray()) earlier.add(word);
     return earlier ?? known;
+  }
+
+  #doComponentsAgree(wordsOf: (index: number) => SecretSummary | undefined): boolean {
+    if (this.components === undefined) return false;
+    const firsts: SecretSummary[] = [];
+    return this.components.labels.every((component, index) => {
+      if (component < 0) return true;
+      const known = wordsOf(index);
+      if (known === undefined) return false;
+      const first = (firsts[component] ??= known.clone());
+      return known.count === first.count && !known.exceeds(first);
+    });
   }
 
   #survivorCounts(wordsOf: (index: number) => SecretSummary | undefined): number[] {

@@ -12,7 +12,11 @@ import { buildGraph } from "../../lib/gossip/topology.ts";
 import type { AntiEntropyParameters, Exchange } from "../../robots/protocols/anti_entropy.ts";
 import { defaultCopies } from "../../robots/secret/distribute.ts";
 import { UPDATE_BYTES_MAX } from "../../robots/secret/secret_replica.ts";
-import { canApplyCrashes, PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
+import {
+  canApplyCrashes,
+  PermanentCrashes,
+  survivorsMin,
+} from "../../lib/faults/permanent_crashes.ts";
 import { familyOf, type Rule, RULE_KINDS, type RuleKind } from "../../lib/faults/plan.ts";
 import { SwarmRandom } from "../../lib/simulation/swarm_random.ts";
 import { convergenceRounds, type RobotScenario } from "./scenario.ts";
@@ -163,12 +167,12 @@ export function roundsAllowed(scenario: Omit<RobotScenario, "convergenceRoundsMa
 export function topologyRounds(scenario: Omit<RobotScenario, "convergenceRoundsMax">): number {
   const { protocol, gossipMs, latencyMs, latencyJitterMs } = scenario;
   const graph = buildGraph(scenario.topology, scenario.robots, scenario.seed);
-  const crashes = new PermanentCrashes(scenario.plan, scenario);
   if (graph === undefined) {
     // Each contact with a survivor comes with this many that are wasted on crashed robots.
-    const wasted = scenario.robots / crashes.survivors - 1;
+    const wasted = scenario.robots / Math.max(1, survivorsMin(scenario.plan, scenario.robots)) - 1;
     return Math.ceil(wasted * (convergenceRounds(scenario.robots) + transferRounds(scenario)));
   }
+  const crashes = new PermanentCrashes(scenario.plan, scenario);
   return spreadRoundsMax(graph, {
     isPushPull: isAntiEntropy(protocol) && protocol.parameters.exchange === "push-pull",
     exchangeRounds: Math.ceil((MESSAGES_PER_EXCHANGE * (latencyMs + latencyJitterMs)) / gossipMs),

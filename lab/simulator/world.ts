@@ -307,9 +307,9 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
     // The final checks test liveness, which is guaranteed only at the deadline after faults end.
     const isCutShort = this.#hasTimedOut && (this.#neverHeals || this.#nowUs < this.#deadlineUs());
     if (this.#dieOut) steps.diedOut(this.#dieOut.components !== undefined);
-    const mayBeUnfinished = this.#dieOut
-      ? this.#stopsDespiteOutages
-      : isCutShort || this.#hasEndlessOutages;
+    const mayBeUnfinished = this.#hasEndlessOutages
+      ? !this.#hasBrokenPromise
+      : isCutShort && !this.#dieOut;
     if (mayBeUnfinished && !steps.failed) return;
     steps.finish((robot) => this.processes.isAlive(robot));
   }
@@ -353,6 +353,11 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
 
   get #isAtTarget(): boolean {
     return this.#holderCount / this.#crashes.survivors >= this.#targetCoverage;
+  }
+
+  get #hasBrokenPromise(): boolean {
+    if (!this.#dieOut || this.#dieOut.components) return false;
+    return this.#options.scenario.protocol.promisesConvergence;
   }
 
   /** Whether the plan will change the faults again, so that the run must go on. */
@@ -709,8 +714,8 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
     if (this.#awaitsFaults || this.#holderCount === this.#crashes.survivors) return;
     const { winner, finishedCount } = this.#publishing;
     const awaitsWinner = winner === undefined && finishedCount < this.#holderCount;
-    if (awaitsWinner || !population.haveComponentsConverged()) return;
-    this.#dieOut = population.coverage();
+    if (awaitsWinner || !population.haveComponentsConverged(this.#hasEndlessOutages)) return;
+    this.#dieOut = population.coverage(this.#hasEndlessOutages);
     this.#finished = true;
   }
 
@@ -745,12 +750,14 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
 
   /** Ends a run whose gossip has stopped, unless a fault may revive it or a claim is still to come. */
   #checkStop(): void {
-    const { population, scenario } = this.#options;
+    const { population } = this.#options;
     if (this.#dieOut === undefined)
-      this.#dieOut = this.#holderCount < this.#crashes.survivors ? population.coverage() : null;
+      this.#dieOut =
+        this.#holderCount < this.#crashes.survivors
+          ? population.coverage(this.#hasEndlessOutages)
+          : null;
     if (this.#awaitsFaults) return;
-    if (this.#dieOut && !this.#dieOut.components && scenario.protocol.promisesConvergence)
-      this.#finished = true;
+    if (this.#hasBrokenPromise) this.#finished = true;
     else this.#finished ||= this.#publishing.finishedCount === this.#holderCount;
   }
 }

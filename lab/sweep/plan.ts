@@ -5,7 +5,7 @@
  */
 import { totalmem } from "node:os";
 import { VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
-import { DELAY_MS_MAX, type FaultPlan, robotsInPlan } from "../../lib/faults/plan.ts";
+import { DELAY_MS_MAX, type FaultPlan, NO_FAULTS, robotsInPlan } from "../../lib/faults/plan.ts";
 import { robotName } from "../../lib/ids.ts";
 import { bytesNeeded, endMsMax } from "../simulator/limits.ts";
 import type { RobotSeries } from "../simulator/series.ts";
@@ -257,9 +257,14 @@ export function checkRobotNames(
 
 /** @throws UserError (exit code 2) if the run could exceed the virtual time limit. */
 function checkVirtualTimeLimit(scenario: RobotScenario, isDeadlineGiven: boolean): void {
-  // Most runs end long before a graph's deadline, so that may lie beyond the end of virtual time.
-  const { topology, ...bounded } = scenario;
-  if (topology && !isDeadlineGiven) bounded.convergenceRoundsMax = roundsAllowed(bounded);
+  // Most runs end long before the deadline for a graph or for few survivors, so that may lie beyond
+  // the end of virtual time.
+  const { topology: _, ...bounded } = scenario;
+  if (!isDeadlineGiven && topologyRounds(scenario) > 0)
+    bounded.convergenceRoundsMax = Math.min(
+      scenario.convergenceRoundsMax,
+      roundsAllowed({ ...bounded, plan: NO_FAULTS }),
+    );
   const slack = scenario.plan.rules.length > 0 ? DELAY_MS_MAX : 0;
   const neededMs = endMsMax(bounded) + slack;
   if (neededMs <= VIRTUAL_MS_MAX) return;

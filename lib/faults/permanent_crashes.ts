@@ -71,10 +71,16 @@ export class PermanentCrashes {
     this.survivors = run.robots;
     for (const each of rules) {
       const { rate = 1, afterMs: atMs = 0 } = each.rule;
-      const listed = [...this.#timesMs.keys()].filter((robot) => each.targets(robot));
-      const remaining = listed.filter((robot) => this.survives(robot));
-      const count = Math.min(Math.round(rate * listed.length), remaining.length);
-      const candidates = remaining.filter((robot) => !sources.has(robotName(robot)));
+      const candidates: number[] = [];
+      let listed = 0;
+      let spared = 0;
+      for (let robot = 0; robot < run.robots; robot++) {
+        if (!each.targets(robot)) continue;
+        listed += 1;
+        if (sources.length > 0 && sources.has(robotName(robot))) spared += 1;
+        else if (this.survives(robot)) candidates.push(robot);
+      }
+      const count = Math.min(Math.round(rate * listed), candidates.length + spared);
       this.survivors -= count;
       if (this.survivors === 0) throw new InvalidValueError("no robot would survive");
       if (count > candidates.length)
@@ -131,10 +137,25 @@ export class PermanentCrashes {
   }
 }
 
+/**
+ * Returns a lower bound on the number of survivors without choosing them, which takes time in a
+ * large run. It is exact unless the rules compete for the same robots.
+ */
+export function survivorsMin({ rules }: FaultPlan, robots: number): number {
+  return rules.reduce((left, rule) => {
+    if (rule.kind !== "crash-stop") return left;
+    const listed = rule.robots ? new RobotRanges(rule.robots).length : robots;
+    return left - Math.round((rule.rate ?? 1) * listed);
+  }, robots);
+}
+
 /** Checks that the crashes of a generated plan leave a survivor, and spare the named sources. */
-export function canApplyCrashes(...run: ConstructorParameters<typeof PermanentCrashes>): boolean {
+export function canApplyCrashes(
+  ...[plan, run]: ConstructorParameters<typeof PermanentCrashes>
+): boolean {
+  if (!namedSources(run.sources) && survivorsMin(plan, run.robots) > 0) return true;
   try {
-    return new PermanentCrashes(...run).survivors > 0;
+    return new PermanentCrashes(plan, run).survivors > 0;
   } catch (error) {
     if (error instanceof InvalidValueError) return false;
     throw error;

@@ -46,9 +46,10 @@ export interface Protocol<Parameters = object, Data = unknown> {
   /** Throws an error if the parameters are unusable. It is called before any robot starts. */
   validate?(parameters: Parameters): void;
   /**
-   * Starts the protocol on one robot, just before its first tick or message. It may send messages.
+   * Starts the protocol on one robot, at time zero or when it comes up later. It may send messages.
    * Keep state in local variables. After a crash, `start` is called again, and the robot knows only
-   * its own share of the secret.
+   * its own share of the secret. Without a promise of convergence, the protocol then sees no words
+   * at all, so that a restart does not publish them a second time.
    */
   start(robot: ProtocolRobot<Data>, parameters: Parameters): ProtocolHandlers<Data>;
 }

@@ -28,7 +28,7 @@ describe("Medium", () => {
     const run = runScenario([]);
     const sent = new Map(stepsOf(run, "sent").map((step) => [step.messageId, step]));
     for (const { atMs: _, ...step } of stepsOf(run, "received")) {
-      const { atMs: __, ...original } = sent.get(step.messageId)!;
+      const { atMs: __, bytes: _bytes, ...original } = sent.get(step.messageId)!;
       expect(step).toEqual({
         ...original,
         kind: "received",
@@ -96,7 +96,7 @@ describe("inbox", () => {
     expect(run.outcome.violations).toEqual([]);
   });
 
-  test("messages sent while a robot is down are delivered once it restarts", () => {
+  test("messages sent while a robot is down are lost", () => {
     const run = runScenario([{ kind: "crash", everyMs: 500, downMs: 300, robots: ["r1"] }], {
       robots: 6,
     });
@@ -108,9 +108,19 @@ describe("inbox", () => {
       ({ peer, atMs }) => peer === 0 && atMs > crash!.atMs && atMs < restart.atMs - 20,
     );
     expect(meanwhile.length).toBeGreaterThan(0);
-    const received = new Map(stepsOf(run, "received").map((step) => [step.messageId, step]));
+    const lost = stepsOf(run, "undelivered").map(({ messageId }) => messageId);
+    const received = stepsOf(run, "received").map(({ messageId }) => messageId);
     for (const { messageId } of meanwhile) {
-      expect(received.get(messageId)!.atMs).toBeGreaterThanOrEqual(restart.atMs);
+      expect(lost).toContain(messageId);
+      expect(received).not.toContain(messageId);
     }
+  });
+
+  test("a robot that crashes loses its backlog", () => {
+    const run = runScenario([
+      { kind: "slow", delayMs: 900, robots: ["r1"] },
+      { kind: "crash", everyMs: 100, afterMs: 700, untilMs: 800, downMs: 0, robots: ["r1"] },
+    ]);
+    expect(stepsOf(run, "undelivered")[0]!.atMs).toBe(stepsOf(run, "generation-ended")[0]!.atMs);
   });
 });

@@ -141,16 +141,20 @@ describe("the end of a run", () => {
     expect(outcome.result!.measurements!.all!.timeMs).toBeGreaterThan(30_000);
   });
 
-  test("waits for a timed restart that revives gossip", () => {
-    const { outcome } = runScenario(
-      [
-        { kind: "loss", rate: 1, untilMs: 200 },
-        { kind: "power-cut", everyMs: 500, downMs: 900, afterMs: 2000, untilMs: 2500 },
-      ],
-      { ...ONE_WORD, protocol: FLOOD, heal: false, faultsMs: 60_000 },
-    );
-    expect(outcome.result!.measurements!.all!.timeMs).toBeGreaterThan(2900);
-  });
+  test.for([true, false])(
+    "waits for a restart, which revives gossip only with a promise: %s",
+    (promisesConvergence) => {
+      const { outcome } = runScenario(
+        [
+          { kind: "loss", rate: 1, untilMs: 200 },
+          { kind: "power-cut", everyMs: 500, downMs: 900, afterMs: 2000, untilMs: 2500 },
+        ],
+        { ...ONE_WORD, protocol: { ...FLOOD, promisesConvergence }, heal: false, faultsMs: 60_000 },
+      );
+      expect(outcome.virtualMs).toBeGreaterThan(2900);
+      expect(outcome.result!.measurements!.residue).toBe(promisesConvergence ? 0 : 2 / 3);
+    },
+  );
 
   test("is no violation if virtual time ends before the deadline", () => {
     const settings = { robots: 100, topology: named("star"), gossipMs: 60_000 };
@@ -211,8 +215,8 @@ describe("swarm testing", () => {
 
 describe("the trace hash", () => {
   test("of anti-entropy on the complete graph is stable over 100 seeds", () => {
-    expect(sweep({}, 100).traceHash).toBe("79c4b20d8e130230");
-    expect(sweep({}, 100, true).traceHash).toBe("6469e6738986bc50");
+    expect(sweep({}, 100).traceHash).toBe("7fe41cc96b1e48ec");
+    expect(sweep({}, 100, true).traceHash).toBe("186e77d0d2ecaf2c");
   });
 
   test("depends on a message's name and content, but not on whether it is encoded", () => {

@@ -75,7 +75,7 @@ describe("swarm scenarios", () => {
       }
     }
     expect([...fired].filter(([, count]) => count === 0)).toEqual([]);
-    expect(fired.size).toBe(50);
+    expect(fired.size).toBe(51);
   });
 });
 
@@ -139,10 +139,14 @@ test("the measurements agree with a count of the trace's steps under random faul
     const steps: SimulationStep[] = [];
     const { measurements } = simulate(scenario, { recorder: (step) => steps.push(step) }).result!;
     const known = new Map<number, readonly number[]>();
+    const crashed = new Set(stepsOf({ steps }, "crash-stopped").map(({ robot }) => robot));
+    const survivors = 10 - crashed.size;
+    const perSurvivor = (count: number): number => Math.round((1000 * count) / survivors) / 1000;
     const counts = { ticked: 0, sent: 0, redundant: 0 };
     const expected: Record<string, object> = {};
     for (const [timeMs, simultaneous] of Map.groupBy(steps, ({ atMs }) => Math.ceil(atMs))) {
       for (const step of simultaneous) {
+        if ("robot" in step && crashed.has(step.robot)) continue;
         if (step.kind === "ticked" || step.kind === "sent") counts[step.kind] += 1;
         if (step.kind === "generation-started" || step.kind === "learned")
           known.set(step.robot, step.knows!);
@@ -154,12 +158,12 @@ test("the measurements agree with a count of the trace's steps under random faul
       const complete = [...known.values()].filter(({ length }) => length === scenario.words).length;
       const reading = {
         timeMs,
-        rounds: counts.ticked / 10,
-        messagesPerRobot: counts.sent / 10,
-        redundantWordsPerRobot: counts.redundant / 10,
+        rounds: perSurvivor(counts.ticked),
+        messagesPerRobot: perSurvivor(counts.sent),
+        redundantWordsPerRobot: perSurvivor(counts.redundant),
       };
-      for (const [name, robots] of Object.entries({ p50: 5, p90: 9, p99: 10, all: 10 }))
-        if (complete >= robots) expected[name] ??= reading;
+      for (const [name, fraction] of Object.entries({ p50: 0.5, p90: 0.9, p99: 0.99, all: 1 }))
+        if (complete >= fraction * survivors) expected[name] ??= reading;
     }
     expect(Object.keys(expected)).toHaveLength(4);
     expect(measurements, `seed ${seed}`).toMatchObject({ ...expected, residue: 0 });

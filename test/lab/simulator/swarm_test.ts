@@ -51,9 +51,9 @@ describe("swarmScenario", () => {
     expect(hash32(JSON.stringify(drawn))).toBe(616_619_608);
   });
 
-  test("covers all 50 fault kinds, with two to eight distinct kinds per plan", () => {
+  test("covers all 51 fault kinds, with two to eight distinct kinds per plan", () => {
     const kinds = SCENARIOS.flatMap(({ plan }) => plan.rules.map(({ kind }) => kind));
-    expect(RULE_KINDS).toHaveLength(50);
+    expect(RULE_KINDS).toHaveLength(51);
     for (const kind of RULE_KINDS) {
       expect(kinds.filter((each) => each === kind).length, kind).toBeGreaterThan(20);
     }

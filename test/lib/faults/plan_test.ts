@@ -25,18 +25,19 @@ import { StoreFaults } from "../../../lib/faults/store_faults.ts";
 import { TickFaults } from "../../../lib/faults/tick_faults.ts";
 import { FaultInjector } from "../../../lib/faults/fault_injector.ts";
 import { EXAMPLE_ROBOTS, examplePlan } from "../../support/example_plan.ts";
+import { PermanentCrashes } from "../../../lib/faults/permanent_crashes.ts";
 import { BYTES } from "../../support/fault_outcomes.ts";
 
 const MINUTE_MS = 60_000;
 
 describe("rule kinds", () => {
-  test("defines 50 rule kinds in four categories, with an example of each kind", () => {
+  test("defines 51 rule kinds in four categories, with an example of each kind", () => {
     expect(examplePlan().rules.map(({ kind }) => kind)).toEqual(RULE_KINDS);
     const counts = Map.groupBy(RULE_KINDS, familyOf);
     expect([...counts].map(([family, kinds]) => [family, kinds.length])).toEqual([
       ["message", 19],
       ["partition", 10],
-      ["process", 16],
+      ["process", 17],
       ["store", 5],
     ]);
   });
@@ -99,6 +100,8 @@ test("drawNames() builds a unique name from each rule's kind and targets", () =>
 /** Runs a rule under heavy load for one minute and returns the number of times it fired. */
 function countFirings(rule: Rule): number {
   const plan: FaultPlan = { ...examplePlan(), rules: [rule] };
+  if (rule.kind === "crash-stop")
+    return new PermanentCrashes(plan, { robots: 10, seed: "" }).schedule.length;
   const injector = new FaultInjector(plan, "", EXAMPLE_ROBOTS);
   const { recordFiring } = injector;
   const ticks = new TickFaults(plan, "", EXAMPLE_ROBOTS, recordFiring);

@@ -160,7 +160,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       name: "inbox-without-limit",
       find: "if (backlog >= this.#inboxMax) {",
       replace: "if (backlog < 0) {",
-      description: "an inbox grows without bound while its robot is down",
+      description: "an inbox grows without bound while its robot is paused",
     },
     {
       name: "inbox-not-drained",
@@ -169,7 +169,27 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       description: "never drains an inbox backlog",
     },
   ]),
+  ...inFile("lab/simulator/world.ts", [
+    {
+      name: "crash-stop-victim-claims",
+      find: "    if (!this.#crashes.survives(robot)) return;\n    this.#done[robot] = 1;\n    this.#doneCount += 1;",
+      replace: "    this.#doneCount += this.#done[robot] = Number(this.#crashes.survives(robot));",
+      description: "a robot claims the winner key although it will crash for good",
+    },
+  ]),
   ...inFile("lab/simulator/processes.ts", [
+    {
+      name: "crash-stop-restarted",
+      find: "this.#states[robot] = DOWN_FOR_GOOD;",
+      replace: "this.#states[robot] = DOWN;",
+      description: "restarts a robot that has crashed for good",
+    },
+    {
+      name: "crash-is-permanent",
+      find: "this.#states[robot] = DOWN;",
+      replace: "this.#states[robot] = DOWN_FOR_GOOD;",
+      description: "treats the crash of a survivor as permanent",
+    },
     {
       name: "crash-not-restarted",
       find: "      if (!this.isAlive(robot)) this.begin(robot, nowUs);\n",
