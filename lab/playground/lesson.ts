@@ -76,7 +76,7 @@ export const LESSON: readonly LessonStep[] = [
     title: "Does quiet mean converged?",
     text: "A robot that has the secret and learns nothing for three rounds is quiescent, and gets an outline. This time, the partition lasts 15 rounds. Does an outline mean that all robots are done? Press Play.",
     conclusion:
-      "Quiet does not mean converged: during the partition, the right half became quiescent while the left half lacked the word.",
+      "Quiet does not mean converged: during the partition, the left half became quiescent while the right half lacked the word.",
     settings: {
       robots: 20,
       quietMs: 300,

@@ -5,7 +5,7 @@ import { writeTempFile, planFile, sim } from "./fixture.ts";
 
 describe("hearsay sim usage errors", () => {
   const cases: [string[], RegExp][] = [
-    [["--copies", "11"], /--copies must not exceed --robots, got 11 copies and 10 robots$/],
+    [["--copies", "11"], /--copies must not exceed the number of robots, which is 10, got 11$/],
     [["--trace", "--seeds", "1..3"], /cannot use --trace with --seeds/],
     [["--report", "a.html", "--seeds", "1..3"], /cannot use --report with --seeds/],
     [["--fault-duration", "10ms"], /cannot use --fault-duration without faults/],

@@ -60,9 +60,9 @@ describe("lesson", () => {
     expect(rounds).toBeDefined();
   });
 
-  it("step 2 needs 13 rounds with push, 9 with pull and 7 with both", () => {
+  it("step 2 needs 9 rounds with push, 7 with pull and 5 with both", () => {
     expect([0, 1, 2].map((variant) => play(presetOf(2), variant).rounds)).toEqual([
-      13, 9.225, 6.975,
+      9.425, 7.35, 5.35,
     ]);
   });
 
@@ -71,9 +71,9 @@ describe("lesson", () => {
     expect(play(presetOf(3)).rounds! / lossless.rounds!).toBeCloseTo(2, 0);
   });
 
-  it("step 3 suggests a loss rate that converges, in 22.3 rounds", () => {
+  it("step 3 suggests a loss rate that converges, in 20 rounds", () => {
     const loss = Number(/set Loss to (\d+)%/.exec(LESSON[2]!.conclusion)![1]);
-    expect(play({ ...presetOf(3), loss }).rounds).toBe(22.3);
+    expect(play({ ...presetOf(3), loss }).rounds).toBe(20);
   });
 
   it("step 4 starts with one word per robot and stalls at half until the partition heals", () => {
@@ -82,10 +82,10 @@ describe("lesson", () => {
     expect(counts).toEqual([[1], [10], [20]]);
   });
 
-  it("step 5 has a quiescent right half while the left half lacks the word", () => {
+  it("step 5 has a quiescent left half while the right half lacks the word", () => {
     const states = play(presetOf(5)).statesAt(1.5);
-    expect(states.slice(0, 10).filter(({ condition }) => condition === "up")).toEqual([]);
-    expect(states.slice(10).filter(({ known }) => known > 0)).toEqual([]);
+    expect(states.slice(10).filter(({ condition }) => condition === "up")).toEqual([]);
+    expect(states.slice(0, 10).filter(({ known }) => known > 0)).toEqual([]);
   });
 
   it("step 6 is won by r6, and cannot finish until a killed robot is revived", () => {

@@ -48,7 +48,7 @@ describe("swarmScenario", () => {
         ([name, value]) => value !== DEFAULT_SCENARIO[name as keyof RobotScenario],
       ),
     );
-    expect(hash32(JSON.stringify(drawn))).toBe(616_619_608);
+    expect(hash32(JSON.stringify(drawn))).toBe(245_912_749);
   });
 
   test("covers all 51 fault kinds, with two to eight distinct kinds per plan", () => {
