@@ -150,8 +150,7 @@ export const SETTINGS = {
     type: "integer",
     range: [1, ROBOTS_MAX],
     default: 2,
-    defaultText:
-      "2, or 1 with fewer than three sources; enough for each of --sources to get a word",
+    defaultText: "2, or 1 with fewer than three robots or one source; more if --sources needs them",
   },
   sources: {
     flag: "--sources",

@@ -41,8 +41,8 @@ const HOST = "127.0.0.1";
 /** How long to wait for a peer to respond. A response normally takes only milliseconds. */
 const RESPONSE_TIMEOUT_MS = 5000;
 
-/** Approximate gossip interval. Used to calculate how long the `reorder` fault delays a message. */
-export const GOSSIP_MS = 500;
+/** Maximum delay of a message that `--reorder` holds back. */
+export const REORDER_MS = 1000;
 
 /** Options that select the transport and peers. */
 export interface TransportFlags extends ClusterFlags {
@@ -96,7 +96,7 @@ export async function openChat(
   flags: ChatFlags,
   callbacks: { readonly onNotice: (line: string) => void; readonly onChange: () => void },
 ): Promise<ChatNode> {
-  const plan = plannedFaults({ ...flags, gossipMs: GOSSIP_MS }, parseMeshPlan);
+  const plan = plannedFaults({ ...flags, reorderMs: REORDER_MS }, parseMeshPlan);
   const words =
     flags.blocklist === undefined ? undefined : new WordList(flags.blocklist, callbacks.onNotice);
   const moderator = (): Pick<Moderator, "check"> => words ?? new Moderator();

@@ -20,7 +20,7 @@ import { completenessText, gapText, presenceText } from "../../apps/chat/screen.
 import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { type MessageFaultSettings, readPlan, rulesOf } from "../../coordinator/settings/faults.ts";
 import { faultOptions } from "../shared/setting_options.ts";
-import { GOSSIP_MS } from "./open.ts";
+import { REORDER_MS } from "./open.ts";
 
 interface ShellCommand {
   readonly usage: string;
@@ -74,7 +74,7 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
       const isPlan = words.length === 1 && first !== "none";
       const plan = isPlan
         ? readPlan(first, parseMeshPlan)
-        : checkPlan({ rules: rulesOf(parseFaultFlags(words), GOSSIP_MS) }, "cannot apply faults");
+        : checkPlan({ rules: rulesOf(parseFaultFlags(words), REORDER_MS) }, "cannot apply faults");
       shell.node.setFaults(parseMeshPlan(plan));
       return [];
     },

@@ -148,9 +148,9 @@ function changeOf(
     }
     case "set": {
       const file = args[0] === undefined ? NO_FAULTS : readPlan(args[0]);
-      return (current, { gossipMs }) => {
+      return (current) => {
         const kept = flags.add ? current : NO_FAULTS;
-        const rules = rulesOf(flags, gossipMs);
+        const rules = rulesOf(flags);
         return { ...kept, ...file, rules: [...kept.rules, ...rules, ...file.rules] };
       };
     }

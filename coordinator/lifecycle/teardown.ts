@@ -68,7 +68,7 @@ export async function writeResults(attempt: ActiveAttempt): Promise<RunOutcome> 
   const neverFired = rules.filter((rule) => !tally.fired.has(rule));
   const warnings = [...tally.warnings.keys(), ...(collected?.warnings ?? [])];
   const hasProtocolError = finished.protocolError !== undefined;
-  const isCutShort = end.cause === "won" && !result.hasStopped;
+  const isCutShort = end.cause === "won" && !result.hasStopped && !result.diedOut;
   if (isCutShort && !config.protocol.promisesConvergence && !hasProtocolError) {
     warnings.push(
       "a robot won before gossip was seen to stop, so the totals may be partial; to count all of it, add --wait-for-all",

@@ -29,7 +29,7 @@ const NAMES_MAX = 20;
  */
 export async function changeFaults(
   store: RunStore,
-  change: (current: FaultPlan, config: RunConfig) => FaultPlan,
+  change: (current: FaultPlan) => FaultPlan,
 ): Promise<FaultPlan> {
   const [description, { plan: current = NO_FAULTS }] = await Promise.all([
     store.describe(),
@@ -40,7 +40,7 @@ export async function changeFaults(
       `cannot change the fault plan of run ${store.run}: the run is not active (state: ${description?.state ?? "gone"})`,
     );
   }
-  const changed = withPermanentCrashes(change(current, description.config), description.config);
+  const changed = withPermanentCrashes(change(current), description.config);
   const plan = checkPlan(changed, "cannot use this fault plan");
   await checkRobots(store, robotsInPlan(plan), "cannot use this fault plan");
   for (const heartbeat of await store.redis.hvals(store.keys.hosts)) {

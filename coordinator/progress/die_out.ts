@@ -27,7 +27,8 @@ import { groupCount } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { RunCrashes } from "../../robots/redis/run_crashes.ts";
-import { Leases } from "../host/leases.ts";
+import { SPLIT_ROUNDS_MAX } from "../../robots/protocols/choice.ts";
+import { withoutLease } from "./liveness.ts";
 import { NO_FAULTS } from "../../lib/faults/plan.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { LAST_ID_SCRIPT } from "../../robots/transport/inbox_scripts.ts";
@@ -48,6 +49,8 @@ export class DieOutDetector {
   readonly #crashes: RunCrashes;
   /** The activity of all processes until the previous wave. */
   #previous: string | undefined;
+  /** The time at which the components of a split graph first agreed. */
+  #agreedAtMs: number | undefined;
   #verdict: WaveVerdict | null = null;
 
   constructor(store: RunStore, config: RunConfig, crashes = new RunCrashes(config)) {
@@ -90,7 +93,7 @@ export class DieOutDetector {
     const components = countAgreeingComponents(
       states.filter((_, i) => this.#crashes.survivorsIn(slots[i]!) > 0),
     );
-    if (!hasStopped && !(promisesConvergence && components)) {
+    if (!hasStopped && !(components && this.#hasHadTimeToStop())) {
       // A restart can revive gossip, but it cannot join the components.
       if (!this.#verdict?.dieOut?.components || !promisesConvergence) await this.#conclude(null);
       return undefined;
@@ -99,6 +102,16 @@ export class DieOutDetector {
     const dieOut = coverage.robotsComplete < this.#crashes.survivors ? coverage : null;
     await this.#conclude({ dieOut, hasStopped });
     return states.some(({ canWin }) => canWin) ? undefined : coverage;
+  }
+
+  /** Checks whether a run whose components agree may end, although its gossip goes on. */
+  #hasHadTimeToStop(): boolean {
+    const { protocol, gossipMs } = this.#config;
+    const { sinceStartMs } = this.#store;
+    this.#agreedAtMs ??= sinceStartMs;
+    return (
+      protocol.promisesConvergence || sinceStartMs - this.#agreedAtMs >= SPLIT_ROUNDS_MAX * gossipMs
+    );
   }
 
   async #conclude(verdict: WaveVerdict | null): Promise<void> {
@@ -111,7 +124,7 @@ export class DieOutDetector {
     slots: readonly RobotId[],
     skipsDown: boolean,
   ): Promise<IdleState[] | undefined> {
-    const { idle, roster, redis, keys, sinceStartMs } = this.#store;
+    const { idle, roster, sinceStartMs } = this.#store;
     const entries = skipsDown && sinceStartMs >= 0 ? await roster.all() : undefined;
     const answers = await idle.answers(slots);
     const unknown = slots.filter(
@@ -120,8 +133,7 @@ export class DieOutDetector {
     );
     if (!unknown.every((slot) => this.#crashes.hasCrashed(slot, sinceStartMs))) return undefined;
     // A process that has crashed for good keeps its lease until its delayed messages have left.
-    const holders = await new Leases(redis, keys).holders(unknown);
-    if (unknown.some((slot) => holders.get(slot) !== undefined)) return undefined;
+    if ((await withoutLease(this.#store, unknown)).length < unknown.length) return undefined;
     return answers.map((answer) => answer ?? DOWN);
   }
 

@@ -126,7 +126,11 @@ function isSilent({ reportedAtMs }: RobotTally): boolean {
   return monotonicNowMs() - reportedAtMs >= GRACE_MS;
 }
 
-async function withoutLease({ redis, keys }: RunStore, slots: RobotId[]): Promise<RobotId[]> {
+/** Returns the slots whose lease no process holds. */
+export async function withoutLease(
+  { redis, keys }: RunStore,
+  slots: RobotId[],
+): Promise<RobotId[]> {
   const leases = slots.map((slot) => keys.lease(slot));
   const holders = await execEach(redis, leases, (pipeline, lease) => pipeline.get(lease));
   return slots.filter((_, i) => holders[i] === null);

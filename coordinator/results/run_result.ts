@@ -214,7 +214,10 @@ export function describeConvergence({ measurements, ending, diedOut, robots }: R
   if (diedOut) {
     const earlier =
       measurements?.all && `${describeReading(measurements.all)}, but after a restart, `;
-    return (earlier ?? "") + describeDieOut(diedOut, robots, measurements?.survivors);
+    return (
+      (earlier ?? (diedOut.components ? "no, " : "")) +
+      describeDieOut(diedOut, robots, measurements?.survivors)
+    );
   }
   if (measurements === null) return "unknown, as events were dropped before they could be counted";
   const { all } = measurements;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { DELAY_MS_MAX, type FaultPlan, type Rule } from "../../lib/faults/plan.ts";
+import type { FaultPlan, Rule } from "../../lib/faults/plan.ts";
 import { networkRules } from "../../lib/faults/network_rules.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { checkPlan, type PlanParser } from "../nemesis/change_faults.ts";
@@ -23,10 +23,10 @@ export type MessageFaultSettings = Pick<SettingValues, NamesWith<{ partOf: "mess
 type RuleSettings = MessageFaultSettings & Pick<SettingValues, "crash" | "crashAtMs">;
 
 /**
- * Maximum number of gossip intervals to delay a reordered message. Long enough for newer messages
- * to overtake it.
+ * Maximum delay of a reordered message. It is two default gossip intervals, so that newer messages
+ * overtake it, but it does not follow the interval, which must not change the network.
  */
-const REORDER_DELAY_INTERVALS = 2;
+const REORDER_DELAY_MS = 200;
 
 /** Checks whether a setting concerns faults. */
 export function isFaultSetting(name: string): boolean {
@@ -39,7 +39,7 @@ export function isFaultSetting(name: string): boolean {
  *
  * @throws UserError (exit code 2) if `--duplicate-count` or `--crash-at` lacks its fraction.
  */
-export function rulesOf(settings: RuleSettings, gossipMs: number): Rule[] {
+export function rulesOf(settings: RuleSettings, reorderMs = REORDER_DELAY_MS): Rule[] {
   const {
     loss = 0,
     duplicate = 0,
@@ -56,8 +56,7 @@ export function rulesOf(settings: RuleSettings, gossipMs: number): Rule[] {
   // `--duplicate-count` includes the original message, so subtract one to get the number of extra
   // copies.
   const rules = networkRules({ loss, duplicate, delayMs }, duplicateCount - 1);
-  const heldMs = Math.min(REORDER_DELAY_INTERVALS * gossipMs, DELAY_MS_MAX);
-  if (settings.reorder) rules.push({ kind: "reorder", rate: settings.reorder, delayMs: heldMs });
+  if (settings.reorder) rules.push({ kind: "reorder", rate: settings.reorder, delayMs: reorderMs });
   if (settings.corrupt) rules.push({ kind: "corrupt", rate: settings.corrupt });
   if (settings.truncate) rules.push({ kind: "truncate", rate: settings.truncate });
   if (settings.saturate) rules.push({ kind: "saturate", rate: settings.saturate });
@@ -73,11 +72,11 @@ export function rulesOf(settings: RuleSettings, gossipMs: number): Rule[] {
 export function plannedFaults(
   settings: RuleSettings & {
     readonly faults?: string | undefined;
-    readonly gossipMs: number;
+    readonly reorderMs?: number;
   },
   parse?: PlanParser,
 ): FaultPlan {
-  const rules = rulesOf(settings, settings.gossipMs);
+  const rules = rulesOf(settings, settings.reorderMs);
   if (settings.faults === undefined) return { rules };
   const plan = readPlan(settings.faults, parse);
   // The rules from the settings may take the plan over the limit on the number of rules.

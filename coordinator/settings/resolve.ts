@@ -93,12 +93,11 @@ export function resolveSettings(
   );
   const {
     inboxMax = isAntiEntropy(gossip.protocol) ? SETTINGS.inboxMax.default : PROTOCOL_INBOX_MAX,
-    gossipMs = SETTINGS.gossipMs.default,
   } = given;
   const input = secretOf(given, mode);
   const wordCount = splitSecret(input).length;
   checkSecretFits(gossip.protocol, { wordCount, bytes: input.secret.length });
-  const faults = plannedFaults({ ...given, gossipMs });
+  const faults = plannedFaults(given);
   const copies = copiesOf(given, graph.robots, wordCount, faults);
   return { ...gossip, ...graph, ...input, wordCount, copies, inboxMax, faults };
 }
@@ -137,7 +136,8 @@ function copiesOf(given: SettingValues, robots: number, words: number, plan: Fau
     () => new PermanentCrashes(plan, { robots, seed, sources }),
   );
   const copiesMin = Math.ceil((count ?? 1) / words);
-  const { copies = Math.max(defaultCopies(count ?? survivors), copiesMin) } = given;
+  const { copies = Math.max(Math.min(defaultCopies(survivors), count ?? survivors), copiesMin) } =
+    given;
   const pool = survivors < robots ? "survivors" : "robots";
   checkAtMost("sources", count ?? 0, pool, survivors);
   checkAtMost("copies", copies, count ? "sources" : pool, count ?? survivors);

@@ -153,7 +153,10 @@ function describeFile({ result: { file, host, bytes }, hasRemoteRobots }: RunOut
   return bytes === null ? location : `${location} (${pluralize(bytes, "byte")})`;
 }
 
-function endingLines({ result: { ending }, problems }: RunOutcome, glyphs: Glyphs): TerminalLine[] {
+function endingLines(
+  { result: { ending, diedOut }, problems }: RunOutcome,
+  glyphs: Glyphs,
+): TerminalLine[] {
   const failure = [span(` ${glyphs.bad} the run failed`, "red")];
   const headline = (success: string): TerminalLine =>
     problems.length > 0 ? failure : [span(` ${glyphs.good} ${plainText(success)}`, "green")];
@@ -165,7 +168,15 @@ function endingLines({ result: { ending }, problems }: RunOutcome, glyphs: Glyph
       ];
     case "stopped":
       return [headline("the run was stopped"), field("winner", "none")];
-    case "died-out":
+    case "died-out": {
+      const split = [
+        span(" crashes split the graph, and no component has the whole secret", "yellow"),
+      ];
+      return [
+        diedOut?.components && problems.length === 1 ? split : failure,
+        field("winner", "none"),
+      ];
+    }
     case "timed-out":
     case "failed":
       return [failure, field("winner", "none")];
@@ -177,6 +188,10 @@ function endingLines({ result: { ending }, problems }: RunOutcome, glyphs: Glyph
 /** Returns the notes and errors to print on stderr. */
 function diagnostics({ result, neverFired, warnings, problems, directory }: RunOutcome): string[] {
   const log = join(directory, "log.jsonl");
+  const failure =
+    result.ending.kind === "died-out" && result.diedOut?.components
+      ? "no file was written"
+      : "the run failed";
   const isLogRelevant = existsSync(log) && (problems.length > 0 || hasLoggedWarning(log));
   return [
     ...warnings.map((warning) => `warning: ${warning}`),
@@ -186,7 +201,7 @@ function diagnostics({ result, neverFired, warnings, problems, directory }: RunO
         `note: this fault never fired${result.attempts > 1 ? " in the last attempt" : ""}: ${rule}`,
     ),
     ...(isLogRelevant ? [`note: the log is in ${displayPath(log)}`] : []),
-    ...problems.map((problem) => `the run failed: ${problem}`),
+    ...problems.map((problem) => `${failure}: ${problem}`),
   ];
 }
 

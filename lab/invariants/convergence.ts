@@ -71,7 +71,8 @@ export class Convergence extends Findings implements Checker {
     // A broken protocol fails in most seeds of a sweep, so each of them gets only a short line.
     const count = pluralize(problems.length, "robot");
     const only = problems.length === 1 ? problems[0] : undefined;
-    if (this.#hasDiedOut) return `gossip died out: ${only ?? `${count} lack words`}`;
+    if (this.#hasDiedOut)
+      return `gossip died out: ${only ?? `${count} lack words${this.#maySplit ? " that a neighbor has" : ""}`}`;
     return `gossip was still active at the deadline: ${only ?? `${count} are not done`}; if the protocol is only slow, increase --deadline`;
   }
 
@@ -85,9 +86,15 @@ export class Convergence extends Findings implements Checker {
     return this.#done[index] || this.#hasDiedOut ? undefined : "is not done";
   }
 
-  #isCutOff({ index, known }: RobotView, views: readonly (RobotView | undefined)[]): boolean {
+  get #maySplit(): boolean {
     const { graph, crashes, robots } = this.#truth;
-    if (!graph || (crashes?.survivors ?? robots) === robots) return false;
-    return !graph.neighbors(index).some((other) => views[other]?.known.exceeds(known));
+    return graph !== undefined && (crashes?.survivors ?? robots) < robots;
+  }
+
+  #isCutOff({ index, known }: RobotView, views: readonly (RobotView | undefined)[]): boolean {
+    return (
+      this.#maySplit &&
+      !this.#truth.graph!.neighbors(index).some((other) => views[other]?.known.exceeds(known))
+    );
   }
 }

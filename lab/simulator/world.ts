@@ -36,7 +36,7 @@ import type { RobotScenario, SkippedTick } from "./scenario.ts";
 import { ProtocolActivity } from "./protocol_activity.ts";
 import { BATCH_MAX, EventBatch, type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";
 import type { RuleFault, ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
-import { isAntiEntropy } from "../../robots/protocols/choice.ts";
+import { isAntiEntropy, SPLIT_ROUNDS_MAX } from "../../robots/protocols/choice.ts";
 import type { RunEnding } from "../../lib/gossip/result.ts";
 import type { SecretMessage } from "../invariants/checker.ts";
 import type { SecretSummary, SecretUpdate } from "../../robots/secret/secret_replica.ts";
@@ -140,6 +140,8 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
   #pendingCrashes: number;
   /** The coverage when gossip came to an end, null if it was complete, and `undefined` until then. */
   #dieOut: DieOut | null | undefined;
+  /** Rounds for which a protocol has stayed active although each component had converged. */
+  #splitRounds = 0;
   #finished = false;
   #hasTimedOut = false;
   #convergedUs: number | undefined;
@@ -355,6 +357,23 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
     return this.#holderCount / this.#crashes.survivors >= this.#targetCoverage;
   }
 
+  /**
+   * Whether gossip has stopped under endless outages, and only the claim is still to come. A restart
+   * could revive it, which would make its cost depend on the quiet period.
+   */
+  get #isGossipOver(): boolean {
+    return (
+      this.#stopsDespiteOutages &&
+      this.#dieOut !== undefined &&
+      this.#nowUs > this.#lastChangeMs * 1000
+    );
+  }
+
+  get #lastChangeMs(): number {
+    const { rules } = this.#options.scenario.plan;
+    return Math.max(0, ...rules.map(({ afterMs = 0, untilMs }) => untilMs ?? afterMs));
+  }
+
   get #hasBrokenPromise(): boolean {
     if (!this.#dieOut || this.#dieOut.components) return false;
     return this.#options.scenario.protocol.promisesConvergence;
@@ -421,9 +440,8 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
   #scheduleEnd(): void {
     const { wheel, scenario } = this.#options;
     if (this.#neverHeals) {
-      const changesMs = scenario.plan.rules.map(({ afterMs = 0, untilMs }) => untilMs ?? afterMs);
       // Run for one more round, so that the last change can take effect.
-      const lastMs = Math.min(Math.max(0, ...changesMs) + scenario.gossipMs, scenario.faultsMs);
+      const lastMs = Math.min(this.#lastChangeMs + scenario.gossipMs, scenario.faultsMs);
       this.#isPlanPending = true;
       wheel.schedule(Math.round(lastMs * 1000), EVENT.planSettled, 0, 0);
       wheel.schedule(this.#healUs, EVENT.end, 0, 0);
@@ -486,7 +504,7 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
         if (this.#isCurrent(subject, detail)) this.#delivery.serve(subject, nowUs);
         return;
       case EVENT.begin:
-        this.processes.beginAfter(subject, detail, nowUs);
+        if (!this.#isGossipOver) this.processes.beginAfter(subject, detail, nowUs);
         return;
       case EVENT.fault:
         if (!this.#healed) this.#inject(this.#scheduledFaults[subject]!);
@@ -656,6 +674,7 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
     const actor = this.#options.population.robot(robot)!;
     this.#acting = robot;
     this.activity.enter("tick");
+    this.#dieOut = undefined;
     actor.start(this, actor.generation > 1);
     this.activity.leave(robot, actor.isIdle);
   }
@@ -700,7 +719,7 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
     }
     if ((this.#pendingCrashes -= 1) > 0) return;
     this.#checkCompletion();
-    if (!population.components || !scenario.protocol.promisesConvergence) return;
+    if (!population.components) return;
     // The last messages of the crashed robots may still bring words into a component.
     const travelUs = Math.ceil((scenario.latencyMs + scenario.latencyJitterMs) * 1000);
     const arrivedUs = Math.max(this.#nowUs + travelUs, this.medium.delayedUntilUs);
@@ -709,12 +728,15 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
 
   /** Ends a run on a disconnected graph, where a protocol might otherwise keep trying forever. */
   #checkComponents(): void {
-    const { population, wheel } = this.#options;
+    const { population, scenario, wheel } = this.#options;
     wheel.schedule(this.#nowUs + this.#gossipUs, EVENT.checkComponents, 0, 0);
     if (this.#awaitsFaults || this.#holderCount === this.#crashes.survivors) return;
     const { winner, finishedCount } = this.#publishing;
     const awaitsWinner = winner === undefined && finishedCount < this.#holderCount;
     if (awaitsWinner || !population.haveComponentsConverged(this.#hasEndlessOutages)) return;
+    if (!scenario.protocol.promisesConvergence) {
+      if (this.activity!.areAllIdle || (this.#splitRounds += 1) <= SPLIT_ROUNDS_MAX) return;
+    }
     this.#dieOut = population.coverage(this.#hasEndlessOutages);
     this.#finished = true;
   }

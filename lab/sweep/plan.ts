@@ -225,7 +225,7 @@ export function defaultTimeoutMs(settings: RobotScenario): number {
 }
 
 /** @throws UserError (exit code 2) if `--fault-duration` ends no faults, or one before it starts. */
-function checkFaultDuration({ plan, gossipMs }: RobotScenario, given: SettingValues): void {
+function checkFaultDuration({ plan }: RobotScenario, given: SettingValues): void {
   const { faultMs } = given;
   if (faultMs === undefined) return;
   if (plan.rules.length === 0) {
@@ -233,7 +233,7 @@ function checkFaultDuration({ plan, gossipMs }: RobotScenario, given: SettingVal
       "cannot use --fault-duration without faults: add --swarm, --faults, or a fault flag such as --loss",
     );
   }
-  const fileRules = plan.rules.slice(rulesOf(given, gossipMs).length);
+  const fileRules = plan.rules.slice(rulesOf(given).length);
   for (const [index, { afterMs = 0 }] of fileRules.entries()) {
     if (afterMs < faultMs) continue;
     throw usageError(

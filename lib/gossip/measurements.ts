@@ -272,8 +272,7 @@ export function describeCoverage<R extends Reading>(
 
 /**
  * Describes the cost per robot, and the period that it covers. A protocol that promises convergence
- * is charged until then, because what follows depends only on how the run ends. Any other is charged
- * for all that it sent.
+ * is charged until then, and gossip that has stopped is charged for all that it sent.
  */
 export function describeCosts(
   { all, end }: GossipMeasurements,
@@ -281,8 +280,10 @@ export function describeCosts(
 ): string {
   const list = (reading: Reading): string =>
     COST_NAMES.map((name) => `${formatCost(reading, name)} ${COSTS[name].label}`).join(", ");
-  if (gossip.promisesConvergence && all) return `${list(all)} to converge`;
-  if (gossip.hasStopped) return `${list(end)} in total`;
+  const total = `${list(end)} in total`;
+  if (gossip.promisesConvergence && all)
+    return `${list(all)} to converge${gossip.hasStopped ? `; ${total}` : ""}`;
+  if (gossip.hasStopped) return total;
   return `${list(end)} in the first ${formatRounds(end.rounds)} rounds`;
 }
 

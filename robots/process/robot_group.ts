@@ -310,11 +310,8 @@ export class RobotGroup {
     const members = this.#members;
     const skipsDown = isIdleWhileDown(run.config, this.#activePlan.plan);
     const countActivity = (): number => this.#network.activity + (skipsDown ? 0 : members.starts);
-    // Such a protocol may never be idle, so its run ends once each component agrees.
-    const endsOnAgreement =
-      this.#context.agreement !== undefined &&
-      run.config.protocol.promisesConvergence &&
-      crashes.survivorsIn(group) > 0;
+    // On a split graph, a protocol may never be idle, so its run can end once each component agrees.
+    const endsOnAgreement = this.#context.agreement !== undefined && crashes.survivorsIn(group) > 0;
     if (!endsOnAgreement && !members.isIdle(skipsDown)) return;
     const [wave, claim] = await Promise.all([
       store.idle.current(),

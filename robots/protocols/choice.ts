@@ -36,6 +36,12 @@ export const DEFAULT_PROTOCOL: ProtocolChoice = chooseProtocol("anti-entropy", {
  */
 export const PROTOCOL_INBOX_MAX = 1_000_000;
 
+/**
+ * Rounds that a protocol without a promise has to stop in, once each component of a split graph has
+ * converged. One that keeps asking for unreachable words then ends without a total cost.
+ */
+export const SPLIT_ROUNDS_MAX = 50;
+
 /** A protocol as Redis and replay files store it: without its code. */
 export interface ProtocolChoice {
   /** The name of a built-in protocol, or the path that the user gave. */

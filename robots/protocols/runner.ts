@@ -40,6 +40,12 @@ const EXTRA_SENDS_MAX = 1000;
 /** A longer list of neighbors is computed on access, or a complete graph would need n² entries. */
 const STORED_NEIGHBORS_MAX = 1000;
 
+/**
+ * Ticks that a protocol without a promise gets after the last neighbor has crashed for good. That is
+ * enough to finish a bounded series of retries, and it stops one that waits for a reply forever.
+ */
+const ISOLATED_TICKS_MAX = 30;
+
 const HANDLER_NAMES = ["onTick", "onMessage", "isIdle"];
 const PAYLOAD_FIELDS = ["words", "indexes", "data"];
 
@@ -58,10 +64,7 @@ export interface ProtocolRunnerOptions {
   /** The file, unless the protocol is built in. */
   readonly module?: ProtocolModule | undefined;
   readonly seed: string;
-  /**
-   * Checks whether all neighbors of the robot at this position have crashed for good. A protocol
-   * that stops only on a reply would then never stop, so one without a promise gets no more ticks.
-   */
+  /** Checks whether all neighbors of the robot at this position have crashed for good. */
   readonly isIsolated?: ((position: number) => boolean) | undefined;
 }
 
@@ -114,6 +117,7 @@ export class ProtocolState {
   facade: ProtocolRobot | undefined;
   handlers: ProtocolHandlers | undefined;
   isIdle = false;
+  isolatedTicks = 0;
   /**
    * The words that a restarted robot has reloaded, but that a protocol without a promise does not
    * see until they arrive again. Otherwise, every restart would publish them once more.
@@ -163,7 +167,8 @@ export class ProtocolBehavior implements Behavior<Bitset, SecretUpdate> {
 
   tick(robot: Engine, _nowMs: number, effects: EngineEffects, random: Random): void {
     this.#prepare(robot, effects, random);
-    if (this.#runner.isIsolated?.(robot.position)) this.state.isIdle = true;
+    if (this.#runner.isIsolated?.(robot.position)) this.state.isolatedTicks += 1;
+    if (this.state.isolatedTicks > ISOLATED_TICKS_MAX) this.state.isIdle = true;
     else this.#call("tick");
   }
 

@@ -19,11 +19,11 @@ export interface DealSettings {
 }
 
 /**
- * Returns how many of the sources start with each word by default. A second copy lets the secret
+ * Returns how many robots start with each word by default. A second copy lets the secret
  * survive the loss of a robot, but two robots would then have nothing to exchange.
  */
-export function defaultCopies(sources: number): number {
-  return sources > 2 ? 2 : 1;
+export function defaultCopies(robots: number): number {
+  return robots > 2 ? 2 : 1;
 }
 
 /**

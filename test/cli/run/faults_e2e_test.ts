@@ -29,7 +29,7 @@ test("'set' replaces the fault plan with rules built from its flags", async () =
       { kind: "loss", rate: 0.1 },
       { kind: "duplicate", rate: 0.2, copies: 2 },
       { kind: "delay", delayMs: 5, jitterMs: 5 },
-      { kind: "reorder", rate: 0.3, delayMs: 100 },
+      { kind: "reorder", rate: 0.3, delayMs: 200 },
       { kind: "corrupt", rate: 0.4 },
       { kind: "truncate", rate: 0.5 },
       { kind: "saturate", rate: 0.6 },

@@ -108,6 +108,6 @@ test.each(["anti-entropy", "rumor"])(
       1,
     );
     expect(result.diedOut).toEqual({ robotsComplete: 0, knownFraction: 0.5, components: 2 });
-    expect(result.stderr).not.toContain("promise");
+    expect(result.stderr).not.toMatch(/promise|failed/);
   },
 );

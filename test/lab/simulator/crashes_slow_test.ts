@@ -7,6 +7,7 @@ import { planSimulation } from "../../../lab/sweep/plan.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { chooseProtocol, PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
+import type { Protocol } from "../../../robots/protocols/mod.ts";
 import { stepsOf } from "./steps.ts";
 
 const FROM_R1 = { words: 1, sources: "r1" };
@@ -15,10 +16,13 @@ function plan(...rules: Rule[]): string {
   return JSON.stringify({ rules });
 }
 
-function record(settings: SettingValues, overrides: Partial<RobotScenario> = {}) {
+function record(settings: SettingValues, overrides: Partial<RobotScenario> = {}, file?: Protocol) {
   const steps: SimulationStep[] = [];
   const scenario = { ...planSimulation(settings).series.base, ...overrides };
-  const outcome = simulate(scenario, { recorder: (step) => steps.push(step) });
+  const outcome = simulate(scenario, {
+    recorder: (step) => steps.push(step),
+    protocolModule: file && { name: "file", sha256: "", evaluate: () => file },
+  });
   const crashed = stepsOf({ steps }, "crash-stopped").map(({ robot }) => robot);
   return { ...outcome, ...outcome.result!, steps, crashed };
 }
@@ -131,7 +135,7 @@ describe("a graph that crashes have split", () => {
   });
 });
 
-test.for([{}, { loss: 0.3 }, { killEveryMs: 5 }, { crash: 0.3, crashAtMs: 10 }])(
+test.for([{}, { loss: 0.3 }, { reorder: 0.3 }, { killEveryMs: 5 }, { crash: 0.3, crashAtMs: 10 }])(
   "a flood with %o depends on neither the interval nor the quiet period",
   (faults) => {
     const [first, ...others] = [{}, { gossipMs: 7 }, { gossipMs: 2000 }, { quietMs: 3000 }].map(
@@ -151,6 +155,45 @@ test.for([{}, { loss: 0.3 }, { killEveryMs: 5 }, { crash: 0.3, crashAtMs: 10 }])
     for (const other of others) expect(other).toEqual(first);
   },
 );
+
+describe("a protocol that asks until it has the word", () => {
+  const settings = { ...FROM_R1, protocol: "flood", topology: "line" };
+  const pull: Protocol = {
+    promisesConvergence: false,
+    start: (robot) => ({
+      onTick() {
+        if (!robot.has(0)) robot.send(robot.randomNeighbors(1)[0]!, "ask");
+      },
+      onMessage({ from, name }) {
+        if (name === "ask" && robot.has(0)) robot.send(from, "reply", { words: [0] });
+      },
+      isIdle: () => robot.has(0),
+    }),
+  };
+
+  test("has a total under churn that does not depend on the quiet period", () => {
+    const faults = plan({ kind: "crash", everyMs: 300, downMs: 100, robots: ["r2-r10"] });
+    const [short, long] = [10, 3000].map((quietMs) =>
+      record({ ...settings, faults, quietMs }, {}, pull),
+    );
+    expect(long).toMatchObject({ hasStopped: true, messages: short!.messages });
+  });
+
+  test("ends on a split graph, without a total", () => {
+    const run = record(
+      { ...settings, faults: plan({ kind: "crash-stop", robots: ["r5"] }) },
+      {},
+      pull,
+    );
+    expect(run).toMatchObject({ hasStopped: false, diedOut: { robotsComplete: 4, components: 2 } });
+    expect(run.virtualMs).toBeLessThan(10_000);
+  });
+
+  test("is charged for 30 ticks on a robot that has no neighbor left", () => {
+    const faults = plan({ kind: "crash-stop", robots: ["r2-r9"] });
+    expect(record({ ...settings, faults }, {}, pull).messagesByName).toEqual({ ask: 30 });
+  });
+});
 
 test("churn does not make a rumor of many words perfect", () => {
   const { hasStopped, measurements } = record({ protocol: "rumor", robots: 200, killEveryMs: 20 });
