@@ -32,7 +32,7 @@ import {
   outlastOutage,
 } from "../redis/errors.ts";
 import { compileProtocol, type ProtocolSource } from "../protocols/compile.ts";
-import { isIdleWhileDown } from "../redis/idle_waves.ts";
+import { hasEndlessKills, isIdleWhileDown } from "../redis/idle_waves.ts";
 import { readGraph } from "../redis/stored_topology.ts";
 import { readWinner } from "../redis/winner_key.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
@@ -320,11 +320,14 @@ export class RobotGroup {
     const activity = countActivity();
     const { robotsComplete, knownSum } = members.progress();
     const canWin = claim ? members.isComplete(claim.claimant) : robotsComplete > 0;
-    const agreement = members.agreement();
+    const agreement = members.agreement(hasEndlessKills(run.config, this.#activePlan.plan));
     const isDrained = members.isIdle(skipsDown) && (await this.#network.isDrained());
     // A message that was read during the check may already have left the inbox.
     const isIdle = isDrained && activity === countActivity();
-    if (endsOnAgreement ? agreement === undefined : !isIdle) return;
+    const canAnswer = endsOnAgreement
+      ? agreement !== undefined || (isIdle && !run.config.protocol.promisesConvergence)
+      : isIdle;
+    if (!canAnswer) return;
     await store.idle.answer(group, wave, {
       isIdle,
       agreement,

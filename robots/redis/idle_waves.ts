@@ -44,8 +44,11 @@ export interface IdleState {
  * Checks whether a robot that is down counts as idle. Under kills that never end, there may be no
  * time at which all robots are up. Only a protocol that promises convergence has to wait for one.
  */
-export function isIdleWhileDown({ protocol, killEveryMs }: RunConfig, plan: FaultPlan): boolean {
-  if (protocol.promisesConvergence) return false;
+export function isIdleWhileDown(config: RunConfig, plan: FaultPlan): boolean {
+  return !config.protocol.promisesConvergence && hasEndlessKills(config, plan);
+}
+
+export function hasEndlessKills({ killEveryMs }: RunConfig, plan: FaultPlan): boolean {
   return killEveryMs !== undefined || plan.rules.some(isEndlessKill);
 }
 

@@ -111,3 +111,30 @@ test.each(["anti-entropy", "rumor"])(
     expect(result.stderr).not.toMatch(/promise|failed/);
   },
 );
+
+test("a protocol that never stops ends on a split graph, without a total", LONG, async () => {
+  const { run } = await setUp({
+    "p.js": protocolWith(`const onTick = () => robot.send(robot.neighbors[0], "ask");
+      return { onTick, isIdle: () => false };`),
+  });
+  const plan = faults({ kind: "crash-stop", robots: ["r2"] });
+  const options = `--protocol p.js --topology line --robots 4 --wait-for-all ${FROM_R1} ${plan}`;
+  expect(await finish(run(options))).toMatchObject({
+    diedOut: { robotsComplete: 1, components: 2 },
+    hasStopped: false,
+  });
+});
+
+test.each(["anti-entropy", "flood", "flood --crash-at 1ms"])(
+  "%s ends on a split graph although some robot is always down",
+  LONG,
+  async (protocol) => {
+    const { run } = await setUp();
+    const ring = "--topology ring --robots 100 --robots-per-process 50 --seed 1";
+    const result = await finish(
+      run(`--protocol ${protocol} ${ring} --crash 0.3 --kill-every 20ms`),
+      1,
+    );
+    expect(result.ending.kind).toBe("died-out");
+  },
+);
