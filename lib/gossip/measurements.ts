@@ -278,13 +278,11 @@ export function describeCosts(
   { all, end }: GossipMeasurements,
   gossip: { readonly promisesConvergence: boolean; readonly hasStopped: boolean },
 ): string {
-  const list = (reading: Reading): string =>
-    COST_NAMES.map((name) => `${formatCost(reading, name)} ${COSTS[name].label}`).join(", ");
-  const total = `${list(end)} in total`;
+  const total = `${formatCosts(end)} in total`;
   if (gossip.promisesConvergence && all)
-    return `${list(all)} to converge${gossip.hasStopped ? `; ${total}` : ""}`;
+    return `${formatCosts(all)} to converge${gossip.hasStopped ? `; ${total}` : ""}`;
   if (gossip.hasStopped) return total;
-  return `${list(end)} in the first ${formatRounds(end.rounds)} rounds`;
+  return `${formatCosts(end)} in the first ${formatRounds(end.rounds)} rounds`;
 }
 
 /** @param robots Number of robots, including those that crash for good. */
@@ -352,6 +350,10 @@ export function describeOverload(
   if (lagRounds > lostRoundsMax || MESSAGES_PER_EXCHANGE * lagMs > gossipMs)
     symptoms.push(`messages were ${formatDuration(lagMs)} late on average`);
   return symptoms.join(", and ") || undefined;
+}
+
+function formatCosts(reading: Reading): string {
+  return COST_NAMES.map((name) => `${formatCost(reading, name)} ${COSTS[name].label}`).join(", ");
 }
 
 function formatCost(reading: Reading, name: CostName): string {

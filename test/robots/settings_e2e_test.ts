@@ -43,6 +43,7 @@ const SAMPLES: Partial<Record<SettingName, [Value, Value]>> = {
   secret: ["a secret", "a much longer secret"],
   secretFile: ["plan.json", "push.ts"],
   faults: ["plan.json", undefined],
+  sources: ["r1-r4", "4"],
   quietMs: [50, 60],
   killEveryMs: [500_000, 600_000],
   timeoutMs: [200_000, 300_000],

@@ -184,7 +184,7 @@ describe("a mistake in a protocol", () => {
     expect(await run(`${line} --trace`)).toMatchObject({
       code,
       stderr,
-      stdout: expect.stringMatching(/ticks\n$/),
+      stdout: expect.stringMatching(/r10 starts generation 1 .*\n$/),
     });
   });
 
