@@ -65,6 +65,7 @@ describe("fault rule support", () => {
   it("rejects unsupported rules with a one-line reason", () => {
     expect(unsupported.map(({ kind }) => kind)).toEqual([
       "echo",
+      "crash-stop",
       "crash-at-claim",
       "crash-at-write",
       "late-start",
