@@ -353,7 +353,11 @@ function interval(
   return [{ kind: "interval", points: ends.map(pointAt), legend }];
 }
 
-/** @param xOf Returns the x of a run, given its index in the sample, or NaN if it has none. */
+/**
+ * Draws one dot for each sampled run of a combination.
+ *
+ * @param xOf Maps a run's index in the sample to its value on the x-axis, or to NaN if it has none.
+ */
 function runDots(
   row: CombinationSummary,
   measure: MeasureName,

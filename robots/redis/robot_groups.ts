@@ -26,7 +26,10 @@ type TickLayout = GroupLayout &
 /** The longest time that a tick or message is shifted, so that it can share a stream entry. */
 const BATCH_MS_MAX = 10;
 
-/** Only a large run needs that much, because its cost depends on the number of entries. */
+/**
+ * Number of robots for each millisecond of batching. A large run needs full stream entries to save
+ * CPU, whereas in a small one the wait would only distort the measured times.
+ */
 const ROBOTS_PER_BATCH_MS = 1000;
 
 const ROBOT_NAME = /^r[1-9]\d{0,8}$/;
