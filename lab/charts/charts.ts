@@ -4,7 +4,13 @@
  *
  * @module
  */
-import { categoricalAxis, type FigureAxis, needsLogScale, numericAxis, valueAxis } from "./axis.ts";
+import {
+  categoricalAxis,
+  type FigureAxis,
+  needsLogScale,
+  numericAxis,
+  valueAxis,
+} from "../../ui/web/axis.ts";
 import {
   type Figure,
   figureFile,
@@ -437,8 +443,9 @@ function measureAxis(
   return valueAxis(text, values, isLog ?? needsLogScale(means));
 }
 
-function isCutOff(value: number, { domain }: FigureAxis): boolean {
-  return value !== 0 && (value < domain[0] || value > domain[1]);
+function isCutOff(value: number, { domain, zeroExponent = -Infinity }: FigureAxis): boolean {
+  const isTooSmall = Math.abs(value) < 10 ** zeroExponent;
+  return value !== 0 && (isTooSmall || value < domain[0] || value > domain[1]);
 }
 
 function levelIndex({ name, levels }: Factor, row: CombinationSummary): number {

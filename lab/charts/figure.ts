@@ -7,7 +7,7 @@
 import * as Plot from "@observablehq/plot";
 import { printable } from "../../ui/terminal/printable.ts";
 import { escapeXml } from "../../ui/web/html.ts";
-import type { FigureAxis } from "./axis.ts";
+import { axisFraction, type FigureAxis } from "../../ui/web/axis.ts";
 import { FIGURE_STYLE, LIGHT_PALETTE } from "./theme.ts";
 
 const LINES = {
@@ -268,11 +268,8 @@ function axisTitle({ label, type }: FigureAxis): string {
   return type === "log" ? `${label}, log scale` : label;
 }
 
-function scaleOf({ type, domain }: FigureAxis, ...range: number[]): (value: number) => number {
-  const scale = Plot.scale({
-    x: { type: type === "log" ? type : "linear", domain, range, clamp: true },
-  });
-  return (value) => Number(scale.apply(value));
+function scaleOf(axis: FigureAxis, start: number, end: number): (value: number) => number {
+  return (value) => start + axisFraction(axis, value) * (end - start);
 }
 
 /** Returns the text of each tick by its position, without those that would overlap the previous one. */
