@@ -444,6 +444,11 @@ export function checkSettings(values: SettingValues, mode?: RunMode): void {
   }
 }
 
+/** Returns the name of a setting's column in the CSV file of an experiment. */
+export function settingColumn({ flag, type }: Setting): string {
+  return flag.slice(2).replaceAll("-", "_") + (type === "duration" ? "_ms" : "");
+}
+
 /** Formats a value as it is typed on the command line. */
 export function formatSetting(name: SettingName, value: SettingValues[SettingName]): string {
   if (value === undefined) return "none";

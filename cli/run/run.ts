@@ -42,7 +42,11 @@ import { printNotice } from "../../ui/terminal/wrap.ts";
 import { outlastOutage } from "../../robots/redis/errors.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
 import { DEFAULT_PROTOCOL, formatProtocol } from "../../robots/protocols/choice.ts";
-import { givesFaults, planRun, type LaunchOptions } from "../../coordinator/settings/plan.ts";
+import {
+  hasDemonstrationFaults,
+  planRun,
+  type LaunchOptions,
+} from "../../coordinator/settings/plan.ts";
 import { addSettingOptions } from "../shared/setting_options.ts";
 import { variableOf } from "../variables.ts";
 import { resolve } from "node:path";
@@ -252,7 +256,11 @@ async function perform(flags: Flags, command: Command): Promise<void> {
           );
         if (settings.robotsPerProcess !== flags.robotsPerProcess)
           display.note(describeLayout(settings));
-        announceFaults(display, settings, !givesFaults(given) && !settings.hasKeptFaults);
+        announceFaults(
+          display,
+          settings,
+          hasDemonstrationFaults(given, settings) && !settings.hasKeptFaults,
+        );
         isReady = true;
         if (options.keepResults)
           display.note(

@@ -172,6 +172,7 @@ function stateText({ state, isPaused, startedAtMs, ending }: RunStatus): string 
     case undefined:
     case "won":
       return `${state}, ${since}`;
+    case "measured":
     case "stopped":
       return `${ending.reason}, ${since}`;
     case "died-out":

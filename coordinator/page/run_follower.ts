@@ -205,6 +205,8 @@ function describeEnd(end: RunEnd, tally: RunTally): string {
   switch (ending.kind) {
     case "won":
       return `${ending.winner} won`;
+    case "measured":
+      return ending.reason;
     case "died-out":
     case "timed-out":
     case "stopped":

@@ -194,6 +194,8 @@ function verdictOf({ ending }: RunResult, problems: readonly string[]): string {
   switch (ending.kind) {
     case "won":
       return `${ending.winner} won${problems.length > 0 ? ", but the run failed" : ""}`;
+    case "measured":
+      return ending.reason;
     case "died-out":
     case "timed-out":
     case "stopped":

@@ -16,7 +16,8 @@ import { chooseLayout } from "./groups.ts";
 import { buildGraph } from "../../lib/gossip/topology.ts";
 import { plainSettings, type SettingValues } from "../../robots/settings.ts";
 import { resolveSettings, hasOwnSecret } from "./resolve.ts";
-import { isFaultSetting } from "./faults.ts";
+import { isFaultSetting, plannedFaults } from "./faults.ts";
+import { hasWinner } from "../../robots/protocols/choice.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 
 /** The faults of a run without any fault option, so that a first run shows what gossip tolerates. */
@@ -40,8 +41,9 @@ export interface LaunchOptions extends Pick<
 /** Validates the settings and applies defaults. @throws UserError (exit code 2) if they are invalid. */
 export function planRun(given: SettingValues, launch: LaunchOptions): RunOptions {
   const { discoveredRobots, expectedHosts = 0, dir, hostName, logLevel } = launch;
-  const withFaults = givesFaults(given) ? given : { ...given, ...DEMONSTRATION_FAULTS };
-  const { wordCount, ...resolved } = resolveSettings(withFaults, "real", discoveredRobots);
+  const { wordCount, ...resolved } = resolveSettings(given, "real", discoveredRobots);
+  if (hasDemonstrationFaults(given, resolved))
+    resolved.faults = plannedFaults(DEMONSTRATION_FAULTS);
   const {
     seed = randomBytes(4).toString("hex"),
     waitForAll = false,
@@ -87,7 +89,16 @@ export function planRun(given: SettingValues, launch: LaunchOptions): RunOptions
   };
 }
 
-/** Checks for a fault setting, including one that injects nothing, such as `--loss 0`. */
-export function givesFaults(given: SettingValues): boolean {
-  return Object.entries(given).some(([name, value]) => value !== undefined && isFaultSetting(name));
+/**
+ * Checks whether a run gets the demonstration faults. Any fault setting turns them off, even
+ * `--loss 0`. An observed run never has them, because they would distort its numbers.
+ */
+export function hasDemonstrationFaults(
+  given: SettingValues,
+  run: Pick<RunOptions, "protocol">,
+): boolean {
+  return (
+    hasWinner(run) &&
+    !Object.entries(given).some(([name, value]) => value !== undefined && isFaultSetting(name))
+  );
 }

@@ -10,8 +10,9 @@ import { defaultChunkBytes, splitSecret } from "../lifecycle/shares.ts";
 import { parseEdgeList } from "../../lib/gossip/edge_list.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
-import type { FaultPlan } from "../../lib/faults/plan.ts";
-import { formatThousands, pluralize, quote } from "../../lib/format.ts";
+import { type FaultPlan, isClaimRule } from "../../lib/faults/plan.ts";
+import { lastFaultStartMs } from "../../lib/faults/plan_duration.ts";
+import { DAY_MS, formatDuration, formatThousands, pluralize, quote } from "../../lib/format.ts";
 import { resolveParameters, splitParameters } from "../../lib/gossip/parameters.ts";
 import {
   type GeneratedTopology,
@@ -21,7 +22,9 @@ import {
 } from "../../lib/gossip/topology.ts";
 import {
   DEFAULT_PROTOCOL,
+  hasWinner,
   isAntiEntropy,
+  lastObservedRound,
   PROTOCOL_INBOX_MAX,
   PROTOCOL_NAMES,
   type ProtocolChoice,
@@ -48,6 +51,7 @@ import { defaultCopies } from "../../robots/secret/distribute.ts";
 import {
   checkSettings,
   SETTINGS,
+  type SettingName,
   type SettingValues,
   type RunMode,
   settingArguments,
@@ -94,10 +98,11 @@ export function resolveSettings(
   const {
     inboxMax = isAntiEntropy(gossip.protocol) ? SETTINGS.inboxMax.default : PROTOCOL_INBOX_MAX,
   } = given;
-  const input = secretOf(given, mode);
+  const faults = plannedFaults(given);
+  if (!hasWinner(gossip)) checkObservedRun(given, mode, gossip.protocol, faults);
+  const input = secretOf(hasWinner(gossip) ? given : { ...given, words: given.words ?? 1 }, mode);
   const wordCount = splitSecret(input).length;
   checkSecretFits(gossip.protocol, { wordCount, bytes: input.secret.length });
-  const faults = plannedFaults(given);
   const copies = copiesOf(given, graph.robots, wordCount, faults);
   return { ...gossip, ...graph, ...input, wordCount, copies, inboxMax, faults };
 }
@@ -121,6 +126,45 @@ export function refuseInvalid<T>(subject: string, read: () => T): T {
     if (!(error instanceof InvalidValueError)) throw error;
     throw new UserError(`cannot use ${subject}: ${error.message}`, 2);
   }
+}
+
+/** @throws UserError (exit code 2) if a setting or a fault would have no effect on an observed run. */
+function checkObservedRun(
+  given: SettingValues,
+  mode: RunMode,
+  protocol: ProtocolChoice,
+  faults: FaultPlan,
+): void {
+  const { name } = protocol;
+  const refuse = (subject: string, reason: string): never => {
+    throw new UserError(`cannot use ${subject} with the protocol ${name}: ${reason}`, 2);
+  };
+  const refuseSettings = (names: readonly SettingName[], reason: string): void => {
+    const found = names.find((each) => (given[each] ?? false) !== false);
+    if (found) refuse(SETTINGS[found].flag, reason);
+  };
+  const noWinner = "a run with an observer has no secret and no winner";
+  refuseSettings(["secret", "secretFile", "quietMs", "waitForAll"], noWinner);
+  const claimRule = faults.rules.find(isClaimRule);
+  if (claimRule) refuse(`the fault ${claimRule.kind}`, noWinner);
+  if (protocol.sha256 === undefined)
+    refuseSettings(["words", "copies", "sources", "chunkBytes"], "it spreads no words");
+  if (mode === "simulated")
+    refuseSettings(
+      ["timeoutMs", "deadlineMs"],
+      `set the length of the run in rounds, as in --protocol ${name}:rounds=200`,
+    );
+  const { gossipMs = SETTINGS.gossipMs.default, faultMs = 0 } = given;
+  const rounds = lastObservedRound(protocol);
+  const lengthMs = rounds * gossipMs;
+  if (mode === "real" && lengthMs > DAY_MS)
+    refuse(`rounds=${rounds}`, "the run would last longer than a day");
+  const changeMs = Math.max(lastFaultStartMs(faults), faultMs);
+  if (changeMs < lengthMs) return;
+  refuse(
+    `a fault that ${changeMs === faultMs ? "ends" : "starts"} at ${formatDuration(changeMs)}`,
+    `the run ends at ${formatDuration(lengthMs)}; make it longer, as in --protocol ${name}:rounds=${rounds + Math.ceil(changeMs / gossipMs)}`,
+  );
 }
 
 /**

@@ -24,6 +24,7 @@ import {
   pickSettings,
   settingArguments,
   type SettingName,
+  settingColumn,
   settingOf,
   SETTINGS,
   type SettingValues,
@@ -94,7 +95,7 @@ export function planExperiment(given: SettingLists, options: ExperimentOptions):
       copies: base.copies,
       ...Object.fromEntries(axes.map((axis) => [axis.column, axis.levelOf(settings)])),
       ...Object.fromEntries(
-        listed.map((list) => [columnOf(list), cellOf(list, settings[list.name])]),
+        listed.map((list) => [settingColumn(list), cellOf(list, settings[list.name])]),
       ),
     };
     return { levels, cells, settings, simulation };
@@ -251,7 +252,7 @@ function axesOf(list: List): Axis[] {
   if (type !== "name|file" || shapes.size > 1) {
     const numbers = values.map(Number);
     return [
-      { name: flag.slice(2), column: columnOf(list), levels: texts, numbers, levelOf: textOf },
+      { name: flag.slice(2), column: settingColumn(list), levels: texts, numbers, levelOf: textOf },
     ];
   }
   const parametersOf = (text: string): Record<string, string> =>
@@ -262,10 +263,6 @@ function axesOf(list: List): Axis[] {
     if (levels.length === 1) return [];
     return [{ name: key, column: `${name}_${key}`, levels, numbers: levels.map(Number), levelOf }];
   });
-}
-
-function columnOf({ flag, type }: List): string {
-  return flag.slice(2).replaceAll("-", "_") + (type === "duration" ? "_ms" : "");
 }
 
 function cellOf({ type }: List, value: Value): string | number | boolean {

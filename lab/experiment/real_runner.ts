@@ -204,6 +204,7 @@ export class RealRunner implements ExperimentRunner {
     const hasDiedOut = result.diedOut !== null;
     const isResult = {
       won: problems.length === 0 || hasDiedOut,
+      measured: true,
       "died-out": true,
       "timed-out": true,
       stopped: problems.includes(TARGET_REACHED),

@@ -58,6 +58,7 @@ export interface RunBatch {
 /** The status of a run that has neither reached its target coverage nor seen gossip stop. */
 const UNCONVERGED_STATUSES: Record<RunEnding["kind"], RowStatus> = {
   won: "timed-out",
+  measured: "timed-out",
   "died-out": "died-out",
   "timed-out": "timed-out",
   stopped: "timed-out",

@@ -75,7 +75,14 @@ function isPreset(settings: Settings): boolean {
 function resultElement({ name, run, outcome }: PlayedRun): HTMLElement {
   const { rounds, virtualMs, result } = outcome;
   // Convergence describes a run with any of these endings. A new one may need its own sentence.
-  result?.ending.kind satisfies "won" | "died-out" | "timed-out" | "stopped" | "failed" | undefined;
+  result?.ending.kind satisfies
+    | "won"
+    | "measured"
+    | "died-out"
+    | "timed-out"
+    | "stopped"
+    | "failed"
+    | undefined;
   const diedOut = result?.diedOut;
   if (diedOut)
     return element("span", `The ${describeDieOut(diedOut, run.robots.count)}.`, "failed");

@@ -8,7 +8,7 @@ import { html, markup } from "../../ui/web/html.ts";
 import { dataElement, renderDocument } from "../../ui/web/page.ts";
 import { MESSAGES, playerElements, SECRET, slider, STATUS } from "../../ui/web/player_markup.ts";
 import { LIMITS, ROUND_S, TOPOLOGIES } from "./settings.ts";
-import { PROTOCOL_NAMES } from "../../robots/protocols/choice.ts";
+import { SPREADING_PROTOCOL_NAMES } from "../../robots/protocols/choice.ts";
 
 /**
  * Returns the playground's HTML.
@@ -55,7 +55,7 @@ const PANEL = markup(`<div class="panel">
 <section class="settings" aria-label="Settings">
 ${menu("topology", "Topology", TOPOLOGIES)}
 ${setting("children", "Children per robot")}${setting("degree", "Degree")}${setting("rewire", "Rewiring probability", 0.01)}${setting("links", "Links per new robot")}
-${menu("protocol", "Protocol", PROTOCOL_NAMES)}
+${menu("protocol", "Protocol", SPREADING_PROTOCOL_NAMES)}
 ${setting("k", "Redundant pushes (k)")}${setting("eager", "Eager neighbors")}
 <label class="slider">Exchange<select id="exchange"><option value="push">push</option><option value="pull">pull</option><option value="push-pull">push-pull</option><option value="all">all three, side by side</option></select></label>
 ${setting("fanout", "Fanout")}

@@ -23,7 +23,7 @@ import {
   DEFAULT_PROTOCOL,
   isAntiEntropy,
   PROTOCOL_INBOX_MAX,
-  PROTOCOL_NAMES,
+  SPREADING_PROTOCOL_NAMES,
   type ProtocolChoice,
 } from "../../robots/protocols/choice.ts";
 import { settingArguments, protocolSettings } from "../../robots/settings.ts";
@@ -325,7 +325,8 @@ export function parseFragment(fragment: string): Settings {
   const robots = number("robots");
   const faults = [...params].flatMap(([name, value]) => parseFault(name, value, robots) ?? []);
   const protocol =
-    PROTOCOL_NAMES.find((each) => each === params.get("protocol")) ?? DEFAULT_PROTOCOL.name;
+    SPREADING_PROTOCOL_NAMES.find((each) => each === params.get("protocol")) ??
+    DEFAULT_PROTOCOL.name;
   const topology = TOPOLOGIES.find((each) => each === params.get("topology")) ?? "complete";
   const settings: Settings = {
     ...DEFAULT_SETTINGS,

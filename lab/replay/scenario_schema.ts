@@ -38,6 +38,8 @@ const protocol = z.strictObject(
     name: z.string(),
     parameters: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()]), "an object"),
     promisesConvergence: z.boolean("true or false"),
+    isObserved: z.literal(true).exactOptional(),
+    isOverlay: z.literal(true).exactOptional(),
     sha256: z.string().exactOptional(),
   },
   "an object",

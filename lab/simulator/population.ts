@@ -10,7 +10,7 @@ import { hash32 } from "../../lib/random.ts";
 import { buildGraph, type Graph } from "../../lib/gossip/topology.ts";
 import { AntiEntropy } from "../../robots/protocols/anti_entropy.ts";
 import type { DieOut } from "../../lib/gossip/measurements.ts";
-import type { ProtocolModule } from "../../robots/protocols/choice.ts";
+import { limitingGraph, type ProtocolModule } from "../../robots/protocols/choice.ts";
 import { Roster } from "../../robots/engine/roster.ts";
 import { PermanentCrashes, type SurvivorComponents } from "../../lib/faults/permanent_crashes.ts";
 import { assignWords } from "../../robots/secret/distribute.ts";
@@ -72,14 +72,15 @@ export class Population {
     const shares = assignWords(words, scenario, this.crashes);
     this.#shares = this.ids.map((_, robot) => shares.get(robot)?.map((index) => entries[index]!));
     this.graph = buildGraph(scenario.topology, robots, seed);
-    this.components = this.crashes.components(this.graph);
+    const limits = limitingGraph(scenario.protocol, this.graph);
+    this.components = this.crashes.components(limits);
     const isIsolated = (robot: number): boolean =>
-      this.crashes.isIsolated(robot, this.graph, this.crashedAtMs);
+      this.crashes.isIsolated(robot, limits, this.crashedAtMs);
     const config = {
       scenario,
       roster: this.roster,
       graph: this.graph,
-      runner: createRunner({ choice: scenario.protocol, module, seed, isIsolated }),
+      runner: createRunner({ choice: scenario.protocol, module, seed, robots, isIsolated }),
       antiEntropy: new AntiEntropy<SecretSummary, SecretUpdate>(scenario.protocol.parameters),
       common: [],
       windows: this.windows,

@@ -675,7 +675,7 @@ export class World implements Effects<SecretSummary, SecretUpdate> {
     this.#acting = robot;
     this.activity.enter("tick");
     this.#dieOut = undefined;
-    actor.start(this, actor.generation > 1);
+    actor.start(this.#options.faults.clockMs(robot, this.#nowUs), this, actor.generation > 1);
     this.activity.leave(robot, actor.isIdle);
   }
 

@@ -110,6 +110,12 @@ export function isClockRule({ kind }: Rule): boolean {
   return kind.startsWith("clock-");
 }
 
+/** Returns whether a rule affects only the claim of the winner key, or the winner's file. */
+export function isClaimRule({ kind }: Pick<Rule, "kind">): boolean {
+  if (kind in STORE_RULES) return kind !== "store-outage";
+  return kind === "crash-at-claim" || kind === "crash-at-write";
+}
+
 export function isStoreRule(rule: Rule): rule is StoreRule {
   return rule.kind in STORE_RULES;
 }

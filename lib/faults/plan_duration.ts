@@ -20,6 +20,12 @@ export function planDuration({ rules }: FaultPlan): PlanDuration {
   };
 }
 
+/** Returns the time by which all rules have begun and all late robots have started, or 0. */
+export function lastFaultStartMs({ rules }: FaultPlan): number {
+  const startsMs = rules.map((rule) => (rule.kind === "late-start" ? rule.delayMs : rule.afterMs));
+  return Math.max(0, ...startsMs.map((startMs) => startMs ?? 0));
+}
+
 /** Returns how long one firing of a rule can hold up a run, even after the rule's `untilMs`. */
 function stallMs(rule: Rule): number {
   switch (rule.kind) {

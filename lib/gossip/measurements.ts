@@ -336,7 +336,7 @@ export const MESSAGES_PER_EXCHANGE = 3;
  * ran their ticks, and their messages arrived in a small part of the interval.
  */
 export function describeOverload(
-  { all, end }: GossipMeasurements,
+  { all, end }: Pick<GossipMeasurements, "all" | "end">,
   gossipMs: number,
 ): string | undefined {
   const { rounds, missedRounds, lagMs } = all ?? end;
@@ -350,6 +350,11 @@ export function describeOverload(
   if (lagRounds > lostRoundsMax || MESSAGES_PER_EXCHANGE * lagMs > gossipMs)
     symptoms.push(`messages were ${formatDuration(lagMs)} late on average`);
   return symptoms.join(", and ") || undefined;
+}
+
+/** Describes the work per robot in a run that has no winner. */
+export function describeObservedCosts(totals: Reading): string {
+  return `${formatRounds(totals.rounds)} ticks, ${formatCost(totals, "messagesPerRobot")} messages, ${formatCost(totals, "bytesPerRobot")} bytes`;
 }
 
 function formatCosts(reading: Reading): string {

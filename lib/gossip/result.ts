@@ -5,6 +5,7 @@
  * @module
  */
 import type { DieOut, GossipMeasurements } from "./measurements.ts";
+import type { RunObservation } from "./observation.ts";
 
 /**
  * The way in which a run ended. `reason` is a phrase for the user. Displays list every `kind` in a
@@ -13,11 +14,16 @@ import type { DieOut, GossipMeasurements } from "./measurements.ts";
 export type RunEnding =
   /** A robot has claimed the winner key and written the secret. */
   | { readonly kind: "won"; readonly winner: string }
+  /** A run that has no winner has reached its length, or its observer was done. */
+  | { readonly kind: "measured"; readonly reason: string }
   | { readonly kind: "died-out" | "timed-out" | "stopped" | "failed"; readonly reason: string };
 
 /** The counts and measurements of a run. A sweep has the sums of the counts, and means of the rest. */
 export interface GossipTotals {
-  /** Null if Redis has dropped events before they were read, or no run of a sweep has finished. */
+  /**
+   * The spread of the secret. Null in an observed run, if Redis has dropped events before they were
+   * read, or if no run of a sweep has finished.
+   */
   readonly measurements: GossipMeasurements | null;
   /** The coverage if gossip stopped before it had reached every robot. One of them may still win. */
   readonly diedOut: DieOut | null;
@@ -34,6 +40,8 @@ export interface GossipTotals {
 /** The result of one run, whether real or simulated. */
 export interface GossipResult extends GossipTotals {
   readonly ending: RunEnding;
+  /** Present if the run is measured instead of won, however it has ended. */
+  readonly observation?: RunObservation | undefined;
   /** The invariant violations, in chronological order. A real run keeps only the latest ones. */
   readonly violations: readonly { readonly what: string }[];
 }

@@ -260,7 +260,15 @@ export class Tally extends TallyData {
 }
 
 function resultSumsOf(result: GossipResult): ResultSums {
-  const { ending, measurements, diedOut, hasStopped, violations: _, ...counts } = result;
+  const {
+    ending,
+    measurements,
+    diedOut,
+    hasStopped,
+    violations: _,
+    observation: __,
+    ...counts
+  } = result;
   return {
     ...counts,
     endings: { [ending.kind]: 1 },

@@ -25,7 +25,7 @@ export interface ProtocolSource {
 const LOAD_TIMEOUT_MS = 5000;
 
 const USE_RANDOM = "use robot.random()";
-const USE_TICKS = "count ticks in onTick";
+const USE_TICKS = "read robot.nowMs, and act in onTick";
 const USE_ARGUMENTS = "use only the robot, parameters and variables";
 
 /** The globals that a protocol cannot use, and what it should do instead. */

@@ -103,6 +103,6 @@ function problemOf(node: AnyNode): string | undefined {
     ("async" in node && node.async) ||
     ("await" in node && node.await)
   )
-    return "async and await are not allowed; to act later, count ticks in onTick";
+    return "async and await are not allowed; to act later, check robot.nowMs in onTick";
   return undefined;
 }

@@ -21,7 +21,7 @@ import {
 } from "../../../lab/playground/settings.ts";
 import { tryParsePlan } from "../../../lib/faults/parse_plan.ts";
 import { TOPOLOGY_DEFAULTS } from "../../../lib/gossip/topology.ts";
-import { BUILT_IN_PROTOCOLS, PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
+import { BUILT_IN_PROTOCOLS, SPREADING_PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
 
 describe("URL fragment", () => {
   it.each(LESSON.map(({ title, settings }) => [title, settings] as const))(
@@ -40,7 +40,10 @@ describe("URL fragment", () => {
       fc.constantFrom("r1:5-9", "r0:1-", "r999:1-2", "9-5", "0-0", "99999-", "NaN", "1e9"),
     );
     const choices = fc.record(
-      { protocol: fc.constantFrom(...PROTOCOL_NAMES), topology: fc.constantFrom(...TOPOLOGIES) },
+      {
+        protocol: fc.constantFrom(...SPREADING_PROTOCOL_NAMES),
+        topology: fc.constantFrom(...TOPOLOGIES),
+      },
       { requiredKeys: [] },
     );
     fc.assert(

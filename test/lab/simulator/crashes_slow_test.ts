@@ -5,7 +5,7 @@ import { simulate } from "../../../lab/simulator/simulate.ts";
 import type { SimulationStep } from "../../../lab/simulator/step.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
-import { chooseProtocol, PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
+import { chooseProtocol, SPREADING_PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
 import type { Protocol } from "../../../robots/protocols/mod.ts";
 import { stepsOf } from "./steps.ts";
@@ -73,30 +73,36 @@ describe("permanent crashes", () => {
 });
 
 describe("a graph that crashes have split", () => {
-  test.for(PROTOCOL_NAMES)("gives %s its coverage and a winner, without a long wait", (name) => {
-    // If r2 crashes, the source has no neighbor left to reply to it.
-    for (const reached of [1, 4]) {
-      const run = record({
-        ...FROM_R1,
-        protocol: name === "rumor" ? "rumor:k=10" : name,
-        topology: "line",
-        faults: plan({ kind: "crash-stop", robots: [`r${reached + 1}`] }),
-      });
-      expect(run).toMatchObject({
-        ending: { kind: "won" },
-        diedOut: { robotsComplete: reached, components: 2 },
-        measurements: { delivered: reached / 9 },
-        violations: [],
-      });
-      expect(run.virtualMs).toBeLessThan(5000);
-    }
-  });
+  test.for(SPREADING_PROTOCOL_NAMES)(
+    "gives %s its coverage and a winner, without a long wait",
+    (name) => {
+      // If r2 crashes, the source has no neighbor left to reply to it.
+      for (const reached of [1, 4]) {
+        const run = record({
+          ...FROM_R1,
+          protocol: name === "rumor" ? "rumor:k=10" : name,
+          topology: "line",
+          faults: plan({ kind: "crash-stop", robots: [`r${reached + 1}`] }),
+        });
+        expect(run).toMatchObject({
+          ending: { kind: "won" },
+          diedOut: { robotsComplete: reached, components: 2 },
+          measurements: { delivered: reached / 9 },
+          violations: [],
+        });
+        expect(run.virtualMs).toBeLessThan(5000);
+      }
+    },
+  );
 
-  test.for(PROTOCOL_NAMES)("ends a run of %s although some robot is always down", (protocol) => {
-    const run = record({ protocol, robots: 100, topology: "ring", crash: 0.3, killEveryMs: 20 });
-    expect(run).toMatchObject({ ending: { kind: "died-out" }, violations: [] });
-    expect(run.virtualMs).toBeLessThan(20_000);
-  });
+  test.for(SPREADING_PROTOCOL_NAMES)(
+    "ends a run of %s although some robot is always down",
+    (protocol) => {
+      const run = record({ protocol, robots: 100, topology: "ring", crash: 0.3, killEveryMs: 20 });
+      expect(run).toMatchObject({ ending: { kind: "died-out" }, violations: [] });
+      expect(run.virtualMs).toBeLessThan(20_000);
+    },
+  );
 
   test("lets lazy push give up on the only neighbor that has announced the word", () => {
     const faults = plan({ kind: "crash-stop", robots: ["r2"], afterMs: 250 });

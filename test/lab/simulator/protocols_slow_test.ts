@@ -12,7 +12,7 @@ import {
   TOPOLOGY_DEFAULTS,
   type TopologyChoice,
 } from "../../../lib/gossip/topology.ts";
-import { chooseProtocol, PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
+import { chooseProtocol, SPREADING_PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
 import type { Protocol, ProtocolPayload } from "../../../robots/protocols/mod.ts";
 import { LONG, runs } from "../../support/runs.ts";
 import { runScenario, scenarioWith, stepsOf } from "./steps.ts";
@@ -198,7 +198,7 @@ describe("the deadline", () => {
 describe("swarm testing", () => {
   test.for(TOPOLOGIES)("finds no violation in any built-in protocol on the topology %s", (name) => {
     const topology = named(name);
-    for (const protocol of PROTOCOL_NAMES.map((each) => chooseProtocol(each, {}))) {
+    for (const protocol of SPREADING_PROTOCOL_NAMES.map((each) => chooseProtocol(each, {}))) {
       const { unconverged } = sweep({ topology, protocol }, runs(10, 1000), true);
       expect(protocol.promisesConvergence ? unconverged : 0).toBe(0);
     }

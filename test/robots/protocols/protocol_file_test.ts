@@ -49,6 +49,7 @@ function robotsOf(protocol: string, args = ["--topology", "ring"]) {
     choice,
     module: source && compileProtocol(source),
     seed: "1",
+    robots,
   });
   const graph = buildGraph(topology, robots, "1");
   return (number: number, share = [0]) => {

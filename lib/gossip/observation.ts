@@ -1,0 +1,71 @@
+/**
+ * The numbers that a protocol's observer has returned, which docs/robots/observers.md describes.
+ *
+ * @module
+ */
+import { formatThousands, pluralize } from "../format.ts";
+import type { Reading } from "./measurements.ts";
+
+/** Finite numbers by name. A name that has no value in a round is absent. */
+export type ObservedValues = Readonly<Record<string, number>>;
+
+/** One row of a curve. */
+export interface ObservedRound {
+  /** Number of gossip intervals since time zero. */
+  readonly round: number;
+  readonly timeMs: number;
+  /** Number of reports that the observer saw. */
+  readonly robotsUp: number;
+  /** Number of real robots whose report did not arrive in time. Unless it is 0, displays mark the row. */
+  readonly missingReports: number;
+  readonly values: ObservedValues;
+}
+
+/** The result of a run that has no winner. */
+export interface RunObservation {
+  /** Every name that the observer has returned, even without a value, in order of appearance. */
+  readonly names: readonly string[];
+  /** The values of the last round. */
+  readonly values: ObservedValues;
+  readonly curve: readonly ObservedRound[];
+  /** Remarks for the user, such as the observer's last `note`. */
+  readonly notes: readonly string[];
+  /** Number of robots that do not crash for good. */
+  readonly survivors: number;
+  /** The survivors' ticks and costs until the last round. Null if a real run cannot tell. */
+  readonly totals: Reading | null;
+}
+
+/** The columns that precede the observer's names in the CSV file of a curve. */
+export const CURVE_COLUMNS = ["round", "time_ms", "robots_up", "missing_reports"] as const;
+
+const SIGNIFICANT_DIGITS = 4;
+
+/** Formats a value of any sign and size: `-0.3142`, `12,346`, `4.2e-9`, or `-` if there is none. */
+export function formatObserved(value: number | undefined): string {
+  if (value === undefined) return "-";
+  const size = Math.abs(value);
+  const rounded = Number(value.toPrecision(SIGNIFICANT_DIGITS));
+  if (size !== 0 && (size < 1e-3 || size >= 1e9)) return rounded.toExponential().replace("+", "");
+  return Math.abs(rounded) < 1000 ? String(rounded) : formatThousands(Math.round(value));
+}
+
+/** Formats a curve as CSV, with all digits. A missing value is an empty cell. */
+export function curveCsv({ names, curve }: Pick<RunObservation, "names" | "curve">): string {
+  const rows = curve.map(({ round, timeMs, robotsUp, missingReports, values }) => [
+    round,
+    timeMs,
+    robotsUp,
+    missingReports,
+    ...names.map((name) => values[name]),
+  ]);
+  return [[...CURVE_COLUMNS, ...names], ...rows].map((cells) => `${cells.join(",")}\n`).join("");
+}
+
+/** Says how many rounds had missing reports, or returns `undefined` if none had. */
+export function describeMissingReports(curve: readonly ObservedRound[]): string | undefined {
+  const count = curve.filter(({ missingReports }) => missingReports > 0).length;
+  if (count === 0) return undefined;
+  const last = curve.at(-1)!.missingReports > 0 ? ", including the last" : "";
+  return `reports were missing in ${formatThousands(count)} of ${pluralize(curve.length, "observed round")}${last}`;
+}

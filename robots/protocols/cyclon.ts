@@ -1,0 +1,126 @@
+/**
+ * Cyclon (Voulgaris, Gavidia and van Steen 2005, "CYCLON: Inexpensive Membership Management for
+ * Unstructured P2P Overlays").
+ *
+ * Each robot knows a few peers, its view. In every round, it swaps part of the view with the peer
+ * whose entry is the oldest. Whatever the first topology, the views soon resemble a random graph in
+ * which all robots are known about equally often. A dead peer never answers, so it is forgotten.
+ * The paper's random walk for joining is omitted: a robot starts with its neighbors.
+ *
+ * @module
+ */
+import type { Protocol } from "./mod.ts";
+
+type Entry = [peer: number, age: number];
+type Views = ReadonlyMap<number, number[]>;
+
+/** The observer computes the clustering of at most this many robots, because it is slow. */
+const CLUSTERING_ROBOTS_MAX = 500;
+
+const cyclon: Protocol<{ size: number; swap: number }, Entry[], number[]> = {
+  overlay: true,
+  // The number of entries in a view, and in a message.
+  parameters: { size: 20, swap: 8 },
+  validate({ size, swap }) {
+    if (!Number.isInteger(size) || size < 1)
+      throw new Error(`size must be a positive integer, got ${size}`);
+    if (!Number.isInteger(swap) || swap < 1 || swap > size)
+      throw new Error(`swap must be an integer from 1 to size, which is ${size}, got ${swap}`);
+  },
+  start(robot, { size, swap }) {
+    // Maps each peer to the age of its entry, in rounds.
+    const view = new Map(robot.randomNeighbors(size).map((peer) => [peer, 0]));
+    let offered: Entry[] = [];
+
+    function sample(count: number): Entry[] {
+      const rest = [...view];
+      const chosen: Entry[] = [];
+      while (chosen.length < count && rest.length > 0)
+        chosen.push(...rest.splice(Math.floor(robot.random() * rest.length), 1));
+      return chosen;
+    }
+
+    /** Fills the free places of the view, and then replaces the entries that were sent. */
+    function merge(received: Entry[], sent: Entry[]): void {
+      for (const [peer, age] of received) {
+        if (peer === robot.id || view.has(peer)) continue;
+        while (view.size === size && sent.length > 0) view.delete(sent.pop()![0]);
+        if (view.size < size) view.set(peer, age);
+      }
+    }
+
+    return {
+      onTick() {
+        // A robot that has lost all of its peers joins again.
+        if (view.size === 0) for (const peer of robot.randomNeighbors(1)) view.set(peer, 0);
+        if (view.size === 0) return;
+        for (const [peer, age] of view) view.set(peer, age + 1);
+        const [oldest] = [...view].reduce((a, b) => (b[1] > a[1] ? b : a));
+        view.delete(oldest);
+        offered = sample(swap - 1);
+        robot.send(oldest, "shuffle", { data: [[robot.id, 0], ...offered] });
+      },
+      onMessage({ from, name, data }) {
+        if (name === "reply") return merge(data, offered);
+        const reply = sample(swap);
+        robot.send(from, "reply", { data: reply });
+        merge(data, reply);
+      },
+      report: () => [...view.keys()],
+    };
+  },
+  observe(robotCount, { size }) {
+    const note =
+      robotCount <= size + 1 &&
+      `a view of ${size} has room for every peer, so nothing is sampled; try --robots ${25 * size} --topology ring`;
+    return (views) => {
+      // Maps each living robot to those that have it in their view.
+      const knownBy = new Map([...views.keys()].map((id): [number, number[]] => [id, []]));
+      let deadLinks = 0;
+      for (const [id, view] of views) {
+        for (const peer of view) {
+          if (knownBy.has(peer)) knownBy.get(peer)!.push(id);
+          else deadLinks += 1;
+        }
+      }
+      const degrees = [...knownBy.values()].map((list) => list.length);
+      const degree = mean(degrees);
+      return {
+        clustering: clustering(views, knownBy),
+        in_degree: degree,
+        in_degree_sd: Math.sqrt(mean(degrees.map((each) => (each - degree) ** 2))),
+        dead_links: deadLinks,
+        note,
+      };
+    };
+  },
+};
+
+/** Returns the mean fraction of a robot's pairs of living peers that are linked, in either direction. */
+function clustering(views: Views, knownBy: Views): number {
+  const cache = new Map<number, Set<number>>();
+  function peersOf(id: number): Set<number> {
+    if (!cache.has(id)) {
+      const living = views.get(id)!.filter((peer) => views.has(peer));
+      cache.set(id, new Set([...living, ...knownBy.get(id)!]));
+    }
+    return cache.get(id)!;
+  }
+  const step = Math.ceil(views.size / CLUSTERING_ROBOTS_MAX);
+  const sampled = [...views.keys()].filter((_, index) => index % step === 0);
+  return mean(
+    sampled.map(peersOf).map((peers) => {
+      let links = 0;
+      for (const peer of peers) {
+        for (const other of peersOf(peer)) if (peers.has(other)) links += 1;
+      }
+      return links === 0 ? 0 : links / (peers.size * (peers.size - 1));
+    }),
+  );
+}
+
+function mean(values: number[]): number {
+  return values.reduce((sum, value) => sum + value, 0) / values.length;
+}
+
+export default cyclon;

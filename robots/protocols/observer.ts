@@ -1,0 +1,209 @@
+/**
+ * Runs a protocol's observer, checks what it returns, and decides when the run ends. The simulator
+ * and the coordinator use the same class, and differ only in how they collect the reports.
+ *
+ * @module
+ */
+import type { FaultPlan } from "../../lib/faults/plan.ts";
+import { lastFaultStartMs } from "../../lib/faults/plan_duration.ts";
+import { formatThousands, pluralize, quote } from "../../lib/format.ts";
+import {
+  CURVE_COLUMNS,
+  type ObservedRound,
+  type RunObservation,
+} from "../../lib/gossip/observation.ts";
+import type { RunEnding } from "../../lib/gossip/result.ts";
+import { isObject } from "../../lib/json.ts";
+import { listSettings, settingColumn } from "../settings.ts";
+import {
+  describeProtocolException,
+  evaluateProtocol,
+  nextObservedRound,
+  type ProtocolChoice,
+  type ProtocolModule,
+} from "./choice.ts";
+import type { ProtocolObserver } from "./mod.ts";
+import { ProtocolError } from "./runner.ts";
+
+/** The names of the other columns in the CSV files of a curve and of an experiment. */
+export const RESERVED_NAMES: ReadonlySet<string> = new Set([
+  ...CURVE_COLUMNS,
+  ...listSettings().map(settingColumn),
+  ..."mode status overload survivors directory command".split(" "),
+  ..."rounds messages_per_robot bytes_per_robot".split(" "),
+]);
+
+/** An experiment has such a column for each parameter that it varies. */
+const PARAMETER_COLUMN = /^(protocol|topology)_/;
+
+/** These names need no quoting in a CSV file, a shell or a file name. */
+const VALUE_NAME = /^[a-z]\w{0,31}$/i;
+
+/** Each name gets a column and a chart, and a name that contains a counter would never stop adding them. */
+const NAMES_MAX = 32;
+
+/** A violation or a note is cut to this length, which is a few lines in a terminal. */
+const TEXT_CHARACTERS_MAX = 300;
+
+export interface ObserverRunnerOptions {
+  readonly choice: ProtocolChoice;
+  /** The file, unless the protocol is built in. */
+  readonly module?: ProtocolModule | undefined;
+  readonly robots: number;
+  readonly gossipMs: number;
+  /** The initial fault plan. `done` does not end the run before all of its rules have started. */
+  readonly plan: FaultPlan;
+}
+
+export class ObserverRunner {
+  readonly #options: ObserverRunnerOptions;
+  readonly #lastFaultMs: number;
+  readonly #curve: ObservedRound[] = [];
+  /** Maps each name to whether it has had a value. */
+  readonly #names = new Map<string, boolean>();
+  #observer: ProtocolObserver | undefined;
+  #nextRound: number | undefined = 0;
+  #ending: RunEnding | undefined;
+  #violation: string | undefined;
+  #note: string | undefined;
+  /** Whether the observer has ever returned `done: false`, and so waits for something. */
+  #hasGoal = false;
+  #wasDoneBeforeFault = false;
+
+  /** Runs none of the protocol's code. Only {@linkcode observe} does. */
+  constructor(options: ObserverRunnerOptions) {
+    this.#options = options;
+    this.#lastFaultMs = lastFaultStartMs(options.plan);
+  }
+
+  /** The round whose reports {@linkcode observe} expects, or `undefined` once the run has ended. */
+  get nextRound(): number | undefined {
+    return this.#nextRound;
+  }
+
+  /** The ending, once there is one: `measured`, `timed-out`, or `failed` after a violation. */
+  get ending(): RunEnding | undefined {
+    return this.#ending;
+  }
+
+  /** The violation that the observer has declared, in its own words. */
+  get violation(): string | undefined {
+    return this.#violation;
+  }
+
+  /** The observer's part of the result so far. */
+  get observation(): Omit<RunObservation, "survivors" | "totals"> {
+    const notes = this.#note === undefined ? [] : [this.#note];
+    if (this.#wasDoneBeforeFault)
+      notes.push("the observer was done before a planned fault, so the run went on");
+    const values = this.#curve.at(-1)?.values ?? {};
+    return { names: [...this.#names.keys()], values, curve: this.#curve, notes };
+  }
+
+  /**
+   * Observes {@linkcode nextRound}, and returns its row. Without any report, the row has no values.
+   *
+   * @param reports The report of each robot that is up, by ascending number. The observer may keep
+   *   or change the map and its values, so the caller must not reuse them.
+   * @param missingReports Number of robots whose report is absent or from another round.
+   * @throws ProtocolError if the observer throws, or returns something invalid.
+   */
+  observe(reports: Map<number, unknown>, missingReports = 0): ObservedRound {
+    const { choice, module, gossipMs } = this.#options;
+    const round = this.#nextRound!;
+    const row = { round, timeMs: round * gossipMs, robotsUp: reports.size, missingReports };
+    try {
+      const { done, violation, note, ...numbers } = this.#call(reports, round, row.timeMs);
+      if (done !== undefined && typeof done !== "boolean")
+        throw new Error(`done must be true or false, got ${quote(done)}`);
+      this.#violation = textOf("violation", violation);
+      this.#note = textOf("note", note);
+      this.#hasGoal ||= done === false;
+      const ending = this.#endingOf(row, done === true);
+      const isFinal = ending !== undefined && this.#violation === undefined;
+      this.#curve.push({ ...row, values: this.#checkValues(numbers, isFinal) });
+      this.#ending = ending;
+    } catch (error) {
+      const reason = describeProtocolException(error, module);
+      throw new ProtocolError(`the observer of ${choice.name} failed in round ${round}: ${reason}`);
+    }
+    this.#nextRound = this.#ending ? undefined : nextObservedRound(choice, round);
+    return this.#curve.at(-1)!;
+  }
+
+  #call(reports: Map<number, unknown>, round: number, timeMs: number): Record<string, unknown> {
+    if (reports.size === 0) return {};
+    const { choice, module, robots } = this.#options;
+    // The file is evaluated again, so that the observer shares no variable with a robot.
+    const observer = (this.#observer ??= evaluateProtocol(choice, module).observe!(robots, {
+      ...choice.parameters,
+    }));
+    if (typeof observer !== "function")
+      throw new Error(
+        `observe must return a function, as in observe: () => (reports) => ({ up: reports.size }), got ${quote(observer)}`,
+      );
+    const result: unknown = observer(reports, round, timeMs);
+    if (isObject(result) && !(Symbol.iterator in result)) return result;
+    const found = result instanceof Map ? "a Map" : quote(result);
+    throw new Error(`it must return an object such as { error: 0.1 }, got ${found}`);
+  }
+
+  #endingOf(row: Omit<ObservedRound, "values">, isDone: boolean): RunEnding | undefined {
+    const { round, timeMs, missingReports } = row;
+    const roundText = `round ${formatThousands(round)}`;
+    if (this.#violation !== undefined) {
+      const mark = missingReports > 0 ? ", in which reports were missing" : "";
+      const reason = `the observer found a violation in ${roundText}${mark}: ${this.#violation}`;
+      return { kind: "failed", reason };
+    }
+    const isLast = nextObservedRound(this.#options.choice, round) === undefined;
+    const awaitsFault = this.#lastFaultMs > 0 && timeMs <= this.#lastFaultMs;
+    if (isDone && (isLast || (!awaitsFault && missingReports === 0)))
+      return { kind: "measured", reason: `the observer was done in ${roundText}` };
+    this.#wasDoneBeforeFault ||= isDone && awaitsFault;
+    if (!isLast) return undefined;
+    const rounds = pluralize(round, "round");
+    if (!this.#hasGoal) return { kind: "measured", reason: `observed for ${rounds}` };
+    const reason = `the observer was not done after ${rounds}; the protocol's parameter rounds sets that limit`;
+    return { kind: "timed-out", reason };
+  }
+
+  #checkValues(numbers: Record<string, unknown>, isFinal: boolean): ObservedRound["values"] {
+    const values: Record<string, number> = {};
+    for (const [name, value] of Object.entries(numbers)) {
+      if (!this.#names.has(name)) this.#addName(name);
+      if (value === undefined || value === null) continue;
+      if (Number.isFinite(value)) {
+        values[name] = value as number;
+        this.#names.set(name, true);
+        continue;
+      }
+      // A ratio is often 0 / 0 until something has happened. Any later, it is a mistake.
+      if (typeof value === "number" && !isFinal && !this.#names.get(name)) continue;
+      const found = typeof value === "bigint" ? `${value}n` : quote(value);
+      throw new Error(`${name} must be a finite number, or undefined for no value, got ${found}`);
+    }
+    return values;
+  }
+
+  #addName(name: string): void {
+    if (!VALUE_NAME.test(name))
+      throw new Error(
+        `a name must be a letter and up to 31 more letters, digits or _, got ${quote(name)}`,
+      );
+    if (RESERVED_NAMES.has(name) || PARAMETER_COLUMN.test(name) || name in Object.prototype)
+      throw new Error(`the name ${name} is reserved for a column of the results; choose another`);
+    if (this.#names.size === NAMES_MAX)
+      throw new Error(`it returns more than ${NAMES_MAX} names, such as ${name}`);
+    this.#names.set(name, false);
+  }
+}
+
+/** Reads a text that may be absent or `false`, as in `count > 1 && "two leaders"`. */
+function textOf(key: string, value: unknown): string | undefined {
+  if (value === undefined || value === null || value === false || value === "") return undefined;
+  if (typeof value !== "string")
+    throw new Error(`${key} must be a string, or false if there is none, got ${quote(value)}`);
+  const line = value.slice(0, TEXT_CHARACTERS_MAX).replaceAll(/\p{Cc}+/gu, " ");
+  return value.length > TEXT_CHARACTERS_MAX ? `${line}…` : line;
+}

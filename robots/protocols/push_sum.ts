@@ -1,0 +1,63 @@
+/**
+ * Push-sum (Kempe, Dobra and Gehrke 2003, "Gossip-Based Computation of Aggregate Information").
+ *
+ * The robots compute the mean of their numbers: r7 starts with a sum of 7 and a weight of 1. In every
+ * round, each robot sends half of both to a random neighbor. The totals never change, so each ratio
+ * of sum to weight approaches the mean. A lost or duplicated message does change the totals, and so
+ * does a crash. The robots then still agree, but on a wrong value.
+ *
+ * @module
+ */
+import type { Protocol } from "./mod.ts";
+
+/** A robot that receives nothing stops halving here, before its weight is rounded to zero. */
+const WEIGHT_MIN = 1e-300;
+
+type Half = [sum: number, weight: number];
+
+const pushSum: Protocol<{ epsilon: number; rounds: number }, Half, number> = {
+  parameters: { epsilon: 1e-6, rounds: 1000 },
+  validate({ epsilon }) {
+    if (epsilon <= 0) throw new Error(`epsilon must be positive, got ${epsilon}`);
+  },
+  start(robot) {
+    let sum = robot.id;
+    let weight = 1;
+    return {
+      onTick() {
+        const [peer] = robot.randomNeighbors(1);
+        if (peer === undefined || weight < WEIGHT_MIN) return;
+        sum /= 2;
+        weight /= 2;
+        robot.send(peer, "half", { data: [sum, weight] });
+      },
+      onMessage({ data }) {
+        sum += data[0];
+        weight += data[1];
+      },
+      report: () => sum / weight,
+    };
+  },
+  observe(_robotCount, { epsilon }) {
+    // A robot that never starts adds nothing to the totals, so it is not part of the true mean.
+    const started = new Set<number>();
+    let total = 0;
+    return (estimates) => {
+      let lowest = Infinity;
+      let highest = -Infinity;
+      for (const [id, estimate] of estimates) {
+        if (!started.has(id)) total += id;
+        started.add(id);
+        lowest = Math.min(lowest, estimate);
+        highest = Math.max(highest, estimate);
+      }
+      const mean = total / started.size;
+      // Both are relative to the true mean: how wrong the worst robot is, and how far two disagree.
+      const error = Math.max(highest - mean, mean - lowest) / mean;
+      const spread = (highest - lowest) / mean;
+      return { error, spread, done: spread < epsilon };
+    };
+  },
+};
+
+export default pushSum;
