@@ -30,7 +30,7 @@ export function secretCheckers(truth: GroundTruth): {
 } {
   const honesty = new QuiescenceHonesty(truth);
   const all = [
-    ...(truth.graph ? [new NeighborsOnly(truth.graph)] : []),
+    ...(truth.graph && !truth.protocol.isOverlay ? [new NeighborsOnly(truth.graph)] : []),
     new Immutable(truth),
     new Monotone(truth),
     // The model describes anti-entropy in which every summary requests all missing words.

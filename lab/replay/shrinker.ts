@@ -17,13 +17,19 @@ import {
   smallerNumbers,
   type Trials,
 } from "../../lib/simulation/delta_debugging.ts";
+import { OBSERVER } from "../../lib/simulation/exceptions.ts";
 import { simplerRules } from "../../lib/simulation/shrink_rules.ts";
 import {
   type FailingScenario,
   type Shrinker,
   SHRINK_ATTEMPTS_MAX,
 } from "../../lib/simulation/shrink.ts";
-import { isAntiEntropy, withParameters } from "../../robots/protocols/choice.ts";
+import {
+  hasWinner,
+  isAntiEntropy,
+  lastObservedRound,
+  withParameters,
+} from "../../robots/protocols/choice.ts";
 import type { AntiEntropyParameters } from "../../robots/protocols/anti_entropy.ts";
 
 /**
@@ -59,8 +65,15 @@ export const ROBOT_SHRINKER: Shrinker<RobotScenario> = {
   trials: (best) => new RobotTrials(best, endedEarly(best())).all(),
   accepts: (candidate, original) =>
     canApplyCrashes(candidate.scenario.plan, candidate.scenario) &&
-    (endedEarly(candidate) || !endedEarly(original)),
+    (original.violation.checker === OBSERVER
+      ? wordingOf(candidate) === wordingOf(original)
+      : endedEarly(candidate) || !endedEarly(original)),
 };
+
+/** Returns a violation's text without numbers and robots, to tell those of one observer apart. */
+function wordingOf({ violation }: FailingScenario<RobotScenario>): string {
+  return violation.what.replaceAll(/r?\d+(e[+-]\d+)?|\P{L}/gu, "");
+}
 
 /**
  * Returns whether a run ended before its convergence deadline. The shrinker must not shorten a run
@@ -94,6 +107,7 @@ class RobotTrials {
   }
 
   *all(): Trials<RobotScenario> {
+    if (!hasWinner(this.#best)) return yield* this.#shrinkObserved();
     if (this.#isAboutConvergence && this.#best.heal === false) {
       // Let the faults end where the run did. Otherwise, simplifying them could lead to permanent
       // total loss, under which no protocol converges.
@@ -112,6 +126,27 @@ class RobotTrials {
       this.#startRulesAtZero(),
       this.#dropTicks(),
     ]);
+  }
+
+  /**
+   * An observer may require progress, which no protocol makes without ticks or under total loss. So
+   * no tick is removed, and only faults that end are simplified.
+   */
+  *#shrinkObserved(): Trials<RobotScenario> {
+    // Candidates that pass run to their end, but a smaller one may also need longer to fail.
+    yield* this.#lowerRounds(2);
+    yield* this.#untilStable(() => [this.#dropRules(EXTRA_SEEDS), this.#shrinkWorld(EXTRA_SEEDS)]);
+    yield* this.#simplifySettings();
+    if (this.#best.heal !== false) yield* this.#simplifyRules();
+    yield* this.#lowerRounds(1);
+  }
+
+  /** Shortens an observed run to a multiple of the time until its violation. */
+  *#lowerRounds(factor: number): Trials<RobotScenario> {
+    const { protocol, gossipMs } = this.#best;
+    const rounds = factor * Math.max(1, Math.ceil(this.#failing().violation.atMs / gossipMs));
+    if (rounds < lastObservedRound(protocol))
+      yield { ...this.#best, protocol: withParameters(protocol, { rounds }) };
   }
 
   *#untilStable(steps: () => readonly Trials<RobotScenario>[]): Trials<RobotScenario> {

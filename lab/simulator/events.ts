@@ -49,6 +49,8 @@ export const EVENT = {
   crashStop: 19,
   /** The simulator checks whether the survivors on a disconnected graph can learn any more. */
   checkComponents: 20,
+  /** The protocol's observer measures a round. */
+  observe: 21,
 } as const;
 
 /**

@@ -5,7 +5,7 @@
  */
 import { inFlightBytesMax } from "./protocol_activity.ts";
 import { type RobotScenario, storedEdgesMax } from "./scenario.ts";
-import { isAntiEntropy } from "../../robots/protocols/choice.ts";
+import { hasWinner, isAntiEntropy, lastObservedRound } from "../../robots/protocols/choice.ts";
 
 /** Estimated bytes per simulated robot, excluding its words of the secret. */
 const ROBOT_BYTES = 1200;
@@ -34,11 +34,9 @@ export function bytesNeeded(scenario: RobotScenario): number {
 }
 
 /** Returns the latest virtual time at which a scenario can end, in milliseconds. */
-export function endMsMax({
-  faultsMs,
-  gossipMs,
-  convergenceRoundsMax,
-  heal,
-}: RobotScenario): number {
+export function endMsMax(scenario: RobotScenario): number {
+  const { faultsMs, gossipMs, convergenceRoundsMax, heal, protocol } = scenario;
+  // The ticks of the round after the last are scheduled too.
+  if (!hasWinner(scenario)) return gossipMs * (lastObservedRound(protocol) + 1);
   return heal === false ? faultsMs : faultsMs + gossipMs * convergenceRoundsMax;
 }

@@ -10,7 +10,7 @@ import { hash32 } from "../../lib/random.ts";
 import { buildGraph, type Graph } from "../../lib/gossip/topology.ts";
 import { AntiEntropy } from "../../robots/protocols/anti_entropy.ts";
 import type { DieOut } from "../../lib/gossip/measurements.ts";
-import { limitingGraph, type ProtocolModule } from "../../robots/protocols/choice.ts";
+import { hasWinner, limitingGraph, type ProtocolModule } from "../../robots/protocols/choice.ts";
 import { Roster } from "../../robots/engine/roster.ts";
 import { PermanentCrashes, type SurvivorComponents } from "../../lib/faults/permanent_crashes.ts";
 import { assignWords } from "../../robots/secret/distribute.ts";
@@ -34,6 +34,7 @@ export class Population {
   /** The list of IDs that the robots use. Reading it instead of `ids` saves a cache miss. */
   readonly roster: Roster;
   readonly graph: Graph | undefined;
+  readonly hasWinner: boolean;
   readonly crashes: PermanentCrashes;
   /** Absent unless the permanent crashes split the graph. */
   readonly components: SurvivorComponents | undefined;
@@ -61,6 +62,7 @@ export class Population {
   constructor(scenario: RobotScenario, sharedState = false, module?: ProtocolModule) {
     const { robots, words, seed, transfer } = scenario;
     this.ids = Array.from({ length: robots }, (_, i) => robotName(i));
+    this.hasWinner = hasWinner(scenario);
     this.roster = new Roster(this.ids);
     this.keys = new Int32Array(robots).map((_, i) => hash32(this.ids[i]!));
     this.words = generateWords(words, transfer?.chunkBytes ?? scenario.wordBytes);

@@ -109,6 +109,15 @@ export class ProtocolActivity {
     this.#idle[robot] = Number(isIdle);
   }
 
+  /** Records that the observer is about to run. Its calls are negative, so that a hang can name it. */
+  enterObserver(): void {
+    this.#currentCall[0] = -(this.#calls += 1);
+  }
+
+  leaveObserver(): void {
+    this.#currentCall[0] = 0;
+  }
+
   /** Records that the robots are doing more than replying to each other. */
   recordProgress(): void {
     this.#replies = 0;
@@ -121,14 +130,16 @@ export class ProtocolActivity {
       this.#hasSent[robot] = 1;
       this.#bytesMax = inFlightBytesMax(this.#scenario, (this.#senderCount += 1));
     }
+    const { isObserved } = this.#scenario.protocol;
     const { size, namedBytes } = this.#inFlight;
     this.messagesByName.set(name, (this.messagesByName.get(name) ?? 0) + 1);
     if (namedBytes > this.#bytesMax) {
       throw new ProtocolError(
-        `message storm: ${formatThousands(size)} messages are in flight at once; forward only new words, or use a sparser --topology`,
+        `message storm: ${formatThousands(size)} messages are in flight at once; ${isObserved ? "send fewer or smaller ones" : "forward only new words"}, or use a sparser --topology`,
       );
     }
-    if (this.#isTicking) return this.recordProgress();
+    // An observed run has a fixed length, and its replies need not teach any words.
+    if (this.#isTicking || isObserved) return this.recordProgress();
     this.#inFlightMax = Math.max(this.#inFlightMax, size + 1);
     const repliesMax =
       REPLIES_PER_MESSAGE_MAX * this.#inFlightMax + REPLIES_PER_ROBOT_MAX * this.#idle.length;

@@ -107,33 +107,27 @@ export function simulate(
     link,
     currentCall,
     untilCoverage,
+    protocolModule: options.protocolModule,
   });
-  world.run();
-  const measurements = world.measure();
+  const outcome = world.run();
   return {
     traceHash: steps.traceHash,
     events: world.events,
     virtualMs: world.nowUs / 1000,
-    rounds: world.hasConverged ? measurements.all?.rounds : undefined,
+    ...outcome,
     result: {
-      ending: world.ending,
-      measurements,
-      diedOut: world.dieOut,
-      hasStopped: world.activity?.hasStopped ?? false,
+      ...outcome.result,
       messages: { sent: world.medium.messages },
       payloadMessages: world.medium.payloads,
       ...(world.activity && { messagesByName: Object.fromEntries(world.activity.messagesByName) }),
       violations: steps.violations,
     },
-    recoveryMs: world.recoveryMs,
     bytes: world.medium.bytes,
     generations: world.processes.startCount,
     fired: faults.injector.fired,
     earlyDone: checkers?.honesty.earlyCount ?? 0,
     done: checkers?.honesty.doneCount ?? 0,
     violations: steps.violations,
-    ...(untilCoverage !== undefined && { coverageMs: world.coverageTimes() }),
-    ...(world.isStillActive && { isStillActive: true }),
     ...(link && { linkDelayMsMax: link.delayMsMax }),
   };
 }

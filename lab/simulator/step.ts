@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { ObservedValues } from "../../lib/gossip/observation.ts";
 
 /** One step of a run. Robot indexes are zero-based; `atMs` is the virtual time since the start. */
 export type SimulationStep = { readonly atMs: number } & (
@@ -52,6 +53,7 @@ export type SimulationStep = { readonly atMs: number } & (
   | { readonly kind: "paused"; readonly robot: number; readonly rule?: number }
   | { readonly kind: "resumed"; readonly robot: number }
   | { readonly kind: "healed" }
+  | { readonly kind: "observed"; readonly round: number; readonly values: ObservedValues }
   | {
       readonly kind: "violated";
       readonly robot: number;

@@ -11,6 +11,8 @@ import type { CheckerSet } from "../invariants/checker_set.ts";
 import { type MessageId, messageId } from "../../lib/ids.ts";
 import type { KnownWords, MessageStep, Recorder, SimulationStep } from "./step.ts";
 import type { Population } from "./population.ts";
+import type { ObservedRound } from "../../lib/gossip/observation.ts";
+import { OBSERVER } from "../../lib/simulation/exceptions.ts";
 import { hash32 } from "../../lib/random.ts";
 import { TraceHash } from "../../lib/simulation/trace_hash.ts";
 import type { ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
@@ -72,6 +74,7 @@ export class StepDispatcher {
   readonly #population: Population;
   readonly #progress: KnowledgeListener | undefined;
   readonly #recorder: Recorder | undefined;
+  #observerViolation: Violation | undefined;
   #nowUs = 0;
   #violationsRecorded = 0;
 
@@ -115,15 +118,17 @@ export class StepDispatcher {
   }
 
   get violations(): readonly Violation[] {
-    return this.#checkerSet?.violations ?? [];
+    const found = this.#checkerSet?.violations ?? [];
+    return this.#observerViolation ? [...found, this.#observerViolation] : found;
   }
 
   started(robot: number, generation: number): void {
     this.#hash?.add(TAG.began, robot ^ (generation << 20), this.#nowUs);
     this.#progress?.changed(this.#nowMs, robot, this.#views[robot]!.known);
     this.#checkerSet?.generationStarted(this.#views[robot]!, this.#nowMs);
-    if (this.#recorder)
-      this.#record({ kind: "generation-started", robot, generation, ...this.#knows(robot) });
+    if (!this.#recorder) return;
+    const share = this.#population.hasWinner && this.#knows(robot);
+    this.#record({ kind: "generation-started", robot, generation, ...share });
   }
 
   /** Records a crash. @param rule Index of the fault rule that caused the crash, if any. */
@@ -275,6 +280,13 @@ export class StepDispatcher {
     this.#hash?.add(TAG.healed, 0, this.#nowUs);
     this.#checkerSet?.healed(this.#nowMs);
     if (this.#recorder) this.#record({ kind: "healed" });
+  }
+
+  /** An observation is not hashed, because it has no effect on the robots. */
+  observed({ round, values }: ObservedRound, what: string | undefined): void {
+    if (what !== undefined)
+      this.#observerViolation = { checker: OBSERVER, atMs: this.#nowMs, robot: -1, what };
+    if (this.#recorder) this.#record({ kind: "observed", round, values });
   }
 
   diedOut(isDisconnected: boolean): void {

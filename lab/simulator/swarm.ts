@@ -21,7 +21,7 @@ import { familyOf, type Rule, RULE_KINDS, type RuleKind } from "../../lib/faults
 import { SwarmRandom } from "../../lib/simulation/swarm_random.ts";
 import { convergenceRounds, type RobotScenario } from "./scenario.ts";
 import { drawRule, withRandomWindow } from "../../lib/simulation/swarm_rules.ts";
-import { isAntiEntropy, withParameters } from "../../robots/protocols/choice.ts";
+import { hasWinner, isAntiEntropy, withParameters } from "../../robots/protocols/choice.ts";
 
 /**
  * Scenario settings that {@linkcode swarmScenario} randomizes. To keep a setting unchanged, pass
@@ -78,7 +78,10 @@ export function swarmScenario(
   const draws = new KeyedRandom(`${seed}:swarm`);
   draws.select(0);
   const first = new SwarmRandom(draws, base.robots, base.gossipMs, 0);
-  const kinds = first.sample(first.integer(RULES_MIN, RULES_MAX), RULE_KINDS);
+  const usable = hasWinner(base)
+    ? RULE_KINDS
+    : RULE_KINDS.filter((kind) => !affectsPublishing(kind));
+  const kinds = first.sample(first.integer(RULES_MIN, RULES_MAX), usable);
   const needsPublishing = kinds.some(affectsPublishing);
   const drawn = drawSettings(base, first, needsPublishing);
   for (const name of fixed) restoreSetting(drawn, base, name);
@@ -147,9 +150,10 @@ function maybeAddWindow(rule: Rule, random: SwarmRandom): Rule {
 /**
  * Returns the number of gossip periods allowed for convergence once faults end. This includes time
  * for any remaining injected delays. `quietMs` is counted twice, because a backward clock jump can
- * restart a robot's quiet period.
+ * restart a robot's quiet period. An observed run has no such deadline, and gets 0.
  */
 export function roundsAllowed(scenario: Omit<RobotScenario, "convergenceRoundsMax">): number {
+  if (!hasWinner(scenario)) return 0;
   const { robots, gossipMs, quietMs, faultsMs, latencyMs, latencyJitterMs } = scenario;
   const extraMs = 2 * quietMs + faultsMs + latencyMs + latencyJitterMs;
   return (

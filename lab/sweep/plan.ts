@@ -22,6 +22,7 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { BACKOFF_MS_MIN } from "../../coordinator/policy/restart_policy.ts";
 import { topologyProblem } from "../../lib/gossip/topology.ts";
+import { hasWinner } from "../../robots/protocols/choice.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 import {
   countSources,
@@ -209,7 +210,10 @@ function faultPhaseOf(
   if (swarm) return { faultsMs: PHASE_PERIODS_MAX * settings.gossipMs };
   if (timeoutMs !== undefined) return { faultsMs: timeoutMs, heal: false };
   if (settings.plan.rules.length === 0) return { faultsMs: 0 };
-  return { faultsMs: defaultTimeoutMs(settings), heal: false };
+  return {
+    faultsMs: hasWinner(settings) ? defaultTimeoutMs(settings) : endMsMax(settings),
+    heal: false,
+  };
 }
 
 /** Returns the time limit of a run whose faults never end. */
@@ -268,8 +272,11 @@ function checkVirtualTimeLimit(scenario: RobotScenario, isDeadlineGiven: boolean
   const slack = scenario.plan.rules.length > 0 ? DELAY_MS_MAX : 0;
   const neededMs = endMsMax(bounded) + slack;
   if (neededMs <= VIRTUAL_MS_MAX) return;
+  const limits = hasWinner(scenario)
+    ? ", --quiet-period, --timeout, --deadline or --fault-duration"
+    : `, or the rounds, as in --protocol ${scenario.protocol.name}:rounds=50`;
   throw usageError(
-    `cannot simulate ${formatThousands(Math.ceil(neededMs / 1000))} s of virtual time: the limit is ${formatThousands(Math.floor(VIRTUAL_MS_MAX / 1000))} s; reduce --gossip-interval, --quiet-period, --timeout, --deadline or --fault-duration`,
+    `cannot simulate ${formatThousands(Math.ceil(neededMs / 1000))} s of virtual time: the limit is ${formatThousands(Math.floor(VIRTUAL_MS_MAX / 1000))} s; reduce --gossip-interval${limits}`,
   );
 }
 

@@ -135,7 +135,7 @@ export class SimThread {
       lastCall = call;
       if (seconds < CALL_SECONDS_MAX) return;
       this.#error ??= new WorkerExitError(
-        `one call has not returned for ${seconds} s (infinite loop?)`,
+        `${call < 0 ? "its observer" : "one call"} has not returned for ${seconds} s (infinite loop?)`,
       );
       void this.terminate();
     }, 1000);

@@ -17,6 +17,9 @@ export const NO_ESCAPE = "no_escape";
 /** Checker name of a `ProtocolError`. It is unusable input, so it is neither shrunk nor saved. */
 export const PROTOCOL_ERROR = "protocol_error";
 
+/** Checker name of a violation that a protocol's observer has declared. */
+export const OBSERVER = "observer";
+
 /** Checker name of a supervised program that keeps failing after the faults have ended. */
 export const NO_CRASH_LOOP = "no_crash_loop";
 

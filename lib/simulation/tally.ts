@@ -11,6 +11,18 @@ import { PROTOCOL_ERROR } from "./exceptions.ts";
 import type { Scenario } from "./scenario.ts";
 import type { Violation, Evidence, SimulationOutcome } from "./outcome.ts";
 import type { GossipResult, GossipTotals, RunEnding } from "../gossip/result.ts";
+import type { RunObservation } from "../gossip/observation.ts";
+import {
+  addObservedSums,
+  observedMeansOf,
+  type ObservedRange,
+  type ObservedSums,
+  observedSumsOf,
+} from "./observed_sums.ts";
+
+/** An observer's names and notes could differ in every run, so a sweep keeps only the first ones. */
+const OBSERVED_NAMES_MAX = 100;
+const OBSERVED_NOTES_MAX = 5;
 
 /** Maximum number of violations stored. Further violations are only counted. */
 export const VIOLATIONS_KEPT_MAX = 20;
@@ -44,6 +56,8 @@ export interface RuleCount {
 
 /** The sums of the results of robots. `knownParts` is in `RESIDUE_PARTS`. */
 interface ResultSums extends Omit<GossipTotals, "measurements" | "diedOut" | "hasStopped"> {
+  /** The totals of observed runs in `READING_PARTS`, their `survivors`, and the number of `runs`. */
+  readonly observed?: Readonly<Record<string, number>>;
   readonly runsStopped?: number;
   readonly disconnected?: Readonly<Record<"runs" | "components", number>>;
   readonly endings: Partial<Record<RunEnding["kind"], number>>;
@@ -58,6 +72,8 @@ export interface SweepTotals extends GossipTotals {
   /** Number of runs with each kind of ending. */
   readonly endings: ResultSums["endings"];
   readonly measurements: MeanMeasurements | null;
+  /** The means of observed runs. The curve is empty unless there is exactly one run. */
+  readonly observation?: RunObservation & { readonly ranges: Record<string, ObservedRange> };
 }
 
 /**
@@ -93,6 +109,9 @@ export class TallyData {
   protocolError: SeedFailure | undefined;
   resultSums: ResultSums = { endings: {}, messages: { sent: 0 }, payloadMessages: 0 };
   lastEnding: RunEnding | undefined;
+  /** The names and notes of all observed runs, and the curve if there is only one. */
+  observed: Pick<RunObservation, "names" | "notes" | "curve"> | undefined;
+  readonly observedSums: ObservedSums = new Map();
   lastTraceHash = "";
   readonly hashSum: [high: number, low: number] = [0, 0];
   /** Number of runs by their time to converge, in hundredths of a gossip round. */
@@ -118,11 +137,13 @@ export class Tally extends TallyData {
   }
 
   get totals(): SweepTotals {
-    const { measurements, diedOut, disconnected, runsStopped, ...counts } = this.resultSums;
+    const { measurements, diedOut, disconnected, runsStopped, observed, ...counts } =
+      this.resultSums;
     return {
       ending: (this.runs === 1 && this.lastEnding) || null,
       ...counts,
       measurements: measurements ? meansOf(measurements) : null,
+      ...(observed && { observation: this.#meanObservation(observed) }),
       hasStopped: runsStopped === this.runs,
       diedOut: diedOut
         ? {
@@ -183,6 +204,8 @@ export class Tally extends TallyData {
     if (outcome.isStillActive) this.runsStillActive += 1;
     if (outcome.result) this.resultSums = sumOf(this.resultSums, resultSumsOf(outcome.result));
     this.lastEnding = outcome.result?.ending;
+    const { observation } = outcome.result ?? {};
+    if (observation) this.#addObserved(observation, observedSumsOf(observation.values));
     for (const [name, count] of Object.entries(outcome.counters ?? {}))
       increase(this.counterSums, name, count);
     const [violation] = outcome.violations;
@@ -207,6 +230,7 @@ export class Tally extends TallyData {
     this.runsStillActive += other.runsStillActive;
     this.resultSums = sumOf(this.resultSums, other.resultSums);
     this.lastEnding = other.lastEnding ?? this.lastEnding;
+    if (other.observed) this.#addObserved(other.observed, other.observedSums);
     if (other.runs > 0) this.lastTraceHash = other.lastTraceHash;
     this.#sumHash(...other.hashSum);
     this.#addRecovery(other.recoveryMsMax);
@@ -240,6 +264,31 @@ export class Tally extends TallyData {
     this.hashSum[1] = (this.hashSum[1] + low) >>> 0;
   }
 
+  #addObserved(other: NonNullable<TallyData["observed"]>, sums: ObservedSums): void {
+    const union = (key: "names" | "notes", max: number): string[] =>
+      [...new Set([...(this.observed?.[key] ?? []), ...other[key]])].slice(0, max);
+    this.observed = {
+      names: union("names", OBSERVED_NAMES_MAX),
+      notes: union("notes", OBSERVED_NOTES_MAX),
+      curve: this.runs === 1 ? other.curve : [],
+    };
+    addObservedSums(this.observedSums, sums);
+  }
+
+  #meanObservation({
+    runs,
+    survivors,
+    ...sums
+  }: Record<string, number>): NonNullable<SweepTotals["observation"]> {
+    const totals = mapValues(sums, (sum) => Math.round(sum / runs!) / READING_PARTS);
+    return {
+      ...this.observed!,
+      ...observedMeansOf(this.observedSums),
+      survivors: survivors! / runs!,
+      totals: totals as Record<keyof Reading, number>,
+    };
+  }
+
   #addRules({ rules }: FaultPlan, fired: readonly number[]): void {
     for (const [index, { kind }] of rules.entries()) {
       const count = fired[index] ?? 0;
@@ -266,13 +315,16 @@ function resultSumsOf(result: GossipResult): ResultSums {
     diedOut,
     hasStopped,
     violations: _,
-    observation: __,
+    observation,
     ...counts
   } = result;
   return {
     ...counts,
     endings: { [ending.kind]: 1 },
     ...(measurements && { measurements: sumsOf(measurements) }),
+    ...(observation && {
+      observed: { ...readingSumsOf(observation.totals!), survivors: observation.survivors },
+    }),
     runsStopped: Number(hasStopped),
     ...(diedOut?.components && { disconnected: { runs: 1, components: diedOut.components } }),
     ...(diedOut && {
@@ -315,13 +367,13 @@ function sumsOf(measurements: GossipMeasurements): MeasurementSums {
   };
   for (const moment of MOMENTS) {
     const reading = measurements[moment];
-    if (reading)
-      sums[moment] = {
-        ...mapValues({ ...reading }, (value) => Math.round(value * READING_PARTS)),
-        runs: 1,
-      };
+    if (reading) sums[moment] = readingSumsOf(reading);
   }
   return sums;
+}
+
+function readingSumsOf(reading: Reading): Record<string, number> {
+  return { ...mapValues({ ...reading }, (value) => Math.round(value * READING_PARTS)), runs: 1 };
 }
 
 function mapValues(

@@ -169,7 +169,7 @@ export const RUN_MUTANTS: readonly Mutant[] = [
       description: "never drains an inbox backlog",
     },
   ]),
-  ...inFile("lab/simulator/world.ts", [
+  ...inFile("lab/simulator/secret_goal.ts", [
     {
       name: "crash-stop-victim-claims",
       find: "    if (!this.#crashes.survives(robot)) return;\n    this.#done[robot] = 1;\n    this.#doneCount += 1;",

@@ -1,0 +1,84 @@
+/**
+ * The contract between the event loop and the rules that end a run. There are two sets of rules:
+ * secret_goal.ts waits for a winner, and observer_goal.ts measures the run until its end.
+ *
+ * @module
+ */
+import type { GossipTimeline, TimelineSample } from "../../lib/gossip/measurements.ts";
+import type { GossipResult } from "../../lib/gossip/result.ts";
+import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
+import type { ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
+import type { ProtocolModule } from "../../robots/protocols/choice.ts";
+import type { Medium } from "./medium.ts";
+import type { Population } from "./population.ts";
+import type { SimulatedProcesses } from "./processes.ts";
+import type { ProtocolActivity } from "./protocol_activity.ts";
+import type { RobotScenario } from "./scenario.ts";
+import type { StepDispatcher } from "./step_dispatcher.ts";
+import type { TimingWheel } from "./timing_wheel.ts";
+
+export interface GoalOptions {
+  readonly scenario: RobotScenario;
+  readonly population: Population;
+  readonly wheel: TimingWheel;
+  readonly faults: ScenarioFaults;
+  readonly steps: StepDispatcher;
+  /** See the options of `simulate` for these two. */
+  readonly untilCoverage: number | undefined;
+  readonly protocolModule: ProtocolModule | undefined;
+}
+
+/** The part of the event loop that a goal uses. */
+export interface WorldState {
+  readonly nowUs: number;
+  /** Whether the fault phase is over, or there is none. */
+  readonly isHealed: boolean;
+  /** Whether the faults last for the whole run. */
+  readonly neverHeals: boolean;
+  /** Whether a permanent crash is still to come. */
+  readonly hasPendingCrashes: boolean;
+  readonly medium: Medium;
+  readonly processes: SimulatedProcesses;
+  readonly activity: ProtocolActivity | undefined;
+  /** The work of the survivors. */
+  readonly timeline: GossipTimeline;
+  /** Returns the sample of the timeline that covers the current time. */
+  sample(): TimelineSample;
+}
+
+/** The part of a run's outcome that depends on its goal. */
+export interface GoalOutcome extends Pick<
+  SimulationOutcome,
+  "rounds" | "recoveryMs" | "coverageMs" | "isStillActive"
+> {
+  readonly result: Pick<
+    GossipResult,
+    "ending" | "measurements" | "diedOut" | "hasStopped" | "observation"
+  >;
+}
+
+/** Follows a run, and says when it is over. The optional methods tell it what has happened. */
+export interface RunGoal {
+  /** Whether robots that are down must stay down for the rest of the run. */
+  readonly preventsRestarts?: boolean;
+  /** Schedules the goal's own events, once the robots have started at time zero. */
+  start(): void;
+  /** Handles one of those events. */
+  perform(kind: number, subject: number, detail: number): void;
+  /** Returns whether the run ends before an event at this time. */
+  endsBefore(atUs: number): boolean;
+  /** Runs the final checks. A violation may have ended the run early. */
+  finish(): GoalOutcome;
+  onStart?(robot: number): void;
+  onExit?(robot: number): void;
+  /** A robot has sent a message, or has started its protocol. */
+  onGossip?(): void;
+  /** All robots are idle, and no message is in flight. */
+  onGossipStopped?(): void;
+  onConverged?(robot: number): void;
+  onDone?(robot: number): void;
+  onHeal?(): void;
+  onLastPermanentCrash?(): void;
+  /** Erases the winner key, and returns whether there was one. */
+  forgetWinner?(): boolean;
+}

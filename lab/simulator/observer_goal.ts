@@ -1,0 +1,79 @@
+/**
+ * Collects the reports of simulated robots for a protocol's observer, which ends the run.
+ *
+ * @module
+ */
+import { measure } from "../../lib/gossip/measurements.ts";
+import { ObserverRunner } from "../../robots/protocols/observer.ts";
+import { EVENT } from "./events.ts";
+import type { GoalOptions, GoalOutcome, RunGoal, WorldState } from "./goal.ts";
+
+export class ObserverGoal implements RunGoal {
+  readonly #world: WorldState;
+  readonly #options: GoalOptions;
+  readonly #observer: ObserverRunner;
+
+  constructor(world: WorldState, options: GoalOptions) {
+    const { scenario, protocolModule: module } = options;
+    this.#world = world;
+    this.#options = options;
+    this.#observer = new ObserverRunner({ ...scenario, choice: scenario.protocol, module });
+  }
+
+  start(): void {
+    this.perform();
+  }
+
+  /** Observes a round. */
+  perform(): void {
+    const { scenario, wheel, steps } = this.#options;
+    const activity = this.#world.activity!;
+    const reports = this.#collectReports();
+    activity.enterObserver();
+    const row = this.#observer.observe(reports);
+    activity.leaveObserver();
+    const { violation, nextRound } = this.#observer;
+    steps.observed(row, violation);
+    // Simultaneous events run in the order in which they were scheduled. The next observation thus
+    // follows the permanent crashes of its moment, and precedes the ticks.
+    if (nextRound !== undefined)
+      wheel.schedule(Math.round(nextRound * scenario.gossipMs * 1000), EVENT.observe, 0, 0);
+  }
+
+  endsBefore(): boolean {
+    return this.#observer.ending !== undefined;
+  }
+
+  finish(): GoalOutcome {
+    const { scenario, population, steps } = this.#options;
+    const { isHealed, processes, timeline, nowUs } = this.#world;
+    // The final checks require all robots to be up, which holds only once the faults have ended.
+    if (isHealed || steps.failed) steps.finish((robot) => processes.isAlive(robot));
+    const { survivors } = population.crashes;
+    const { end } = measure(timeline.samples, {
+      robots: survivors,
+      robotsEverComplete: 0,
+      delivered: null,
+      gossipMs: scenario.gossipMs,
+      startedAtMs: 0,
+    });
+    const totals = { ...end, timeMs: Math.round(nowUs / 1000) };
+    const ending = this.#observer.ending ?? { kind: "failed", reason: "an invariant was violated" };
+    const observation = { ...this.#observer.observation, survivors, totals };
+    return {
+      result: { ending, measurements: null, diedOut: null, hasStopped: false, observation },
+    };
+  }
+
+  #collectReports(): Map<number, unknown> {
+    const { population, faults } = this.#options;
+    const { activity, processes, nowUs } = this.#world;
+    const reports = new Map<number, unknown>();
+    for (let robot = 0; robot < population.size; robot++) {
+      if (!processes.isAlive(robot)) continue;
+      activity!.enter("tick");
+      reports.set(robot + 1, population.robot(robot)!.report(faults.clockMs(robot, nowUs)));
+    }
+    return reports;
+  }
+}
