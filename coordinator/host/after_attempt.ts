@@ -9,7 +9,7 @@ import { formatDuration } from "../../lib/format.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { ignoreOutage, type OutageOptions, outlastOutage } from "../../robots/redis/errors.ts";
-import type { RunConfig } from "../../robots/redis/run_config.ts";
+import { hasSucceeded, type RunConfig } from "../../robots/redis/run_config.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { eraseSecret, eraseWarning, expireIfUnattended } from "./erase_secret.ts";
 import { LEASE_MS } from "./leases.ts";
@@ -63,7 +63,7 @@ async function waitForCoordinator(
       onContact();
       if (run !== undefined) {
         if (run.end === undefined) return "next-attempt";
-        if (run.isReported || (run.end.cause !== "won" && run.end.cause !== "replaced"))
+        if (run.isReported || (!hasSucceeded(run.end) && run.end.cause !== "replaced"))
           return "finished";
       }
     } catch (error) {

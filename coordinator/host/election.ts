@@ -20,6 +20,7 @@ import { COORDINATOR, type RunName } from "../../robots/redis/keys.ts";
 import { needsCoordinator, RunStore } from "../../robots/redis/run_store.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { LEASE_MS, Leases, newHolder, RENEW_MS } from "./leases.ts";
+import { hasSucceeded } from "../../robots/redis/run_config.ts";
 
 /**
  * How many consecutive polls must find the lease free, and no new host, before a host takes it.
@@ -132,7 +133,7 @@ export class Election {
 
     const hasFinished = finishedRunId !== undefined && finishedRunId !== this.#earlierRunId;
     if (isFinal(message)) this.#isOver = true;
-    else if (hasFinished) await this.#waitForSummary(run?.end?.cause === "won");
+    else if (hasFinished) await this.#waitForSummary(hasSucceeded(run?.end));
     if (this.#isOver) return false;
     if (message === "resigning") await this.#send("accepted");
     return this.#vacantPolls >= VACANT_POLLS && this.#leases.acquire(COORDINATOR, this.#holder);
@@ -142,11 +143,11 @@ export class Election {
    * Ends the election once the coordinator has exited. Only its exit code tells whether a win was
    * valid, and Compose may drop its summary if another container exits first.
    *
-   * @param isWon Decides the exit code if the coordinator's host has died, or Redis has.
+   * @param isSuccess Decides the exit code if the coordinator's host has died, or Redis has.
    */
-  async #waitForSummary(isWon: boolean): Promise<void> {
+  async #waitForSummary(isSuccess: boolean): Promise<void> {
     this.#isOver = true;
-    this.#exitCode = isWon ? 0 : 1;
+    this.#exitCode = isSuccess ? 0 : 1;
     await pollUntil(
       SUMMARY_TIMEOUT_MS,
       () => this.#receive(),

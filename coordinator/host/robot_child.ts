@@ -22,7 +22,7 @@ import { parseRedisUrl } from "../../robots/redis/url.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 
 /** How much of the end of stderr is kept. Node's report of a crash takes a few kilobytes. */
-const STDERR_CHARS_MAX = 16_384;
+export const STDERR_CHARS_MAX = 16_384;
 
 /** Maximum length of an error in messages. The log has the whole text. */
 const ERROR_CHARS_MAX = 300;

@@ -1,6 +1,6 @@
 /**
  * Starts and stops what a coordinator runs during one attempt: its host, the fault injectors, the
- * monitor and the recording for the report.
+ * monitor, the observer and the recording for the report.
  *
  * @module
  */
@@ -18,9 +18,10 @@ import { RunReport } from "../results/report.ts";
 import { readRunRecord } from "../results/run_directory.ts";
 import { RunMonitor } from "./monitor.ts";
 import type { RunContext } from "./setup.ts";
+import { ObservationLoop } from "../observer/observation_loop.ts";
 
 const EVENTS_MISSING =
-  "Redis no longer had the earliest events when this coordinator attached, so the counts, the time to converge and the report cover only the later part of the run";
+  "Redis no longer had the earliest events when this coordinator attached, so the counts, the measurements and the report cover only the later part of the run";
 
 export class ActiveAttempt {
   readonly context: RunContext;
@@ -32,6 +33,7 @@ export class ActiveAttempt {
   endedAtMs = 0;
   #host: Host | undefined;
   #nemeses: Nemeses | undefined;
+  #observation: ObservationLoop | undefined;
   #lastEventAtMs = 0;
 
   constructor(context: RunContext) {
@@ -61,6 +63,11 @@ export class ActiveAttempt {
     const { store, termination, directory, isResumed, unfinished } = this.context;
     const fail = (error: unknown): void =>
       termination.settle({ cause: "error", reason: explainError(error) });
+    if (this.context.config.protocol.isObserved) {
+      // An observer has state, so only the coordinator that has seen round 0 can continue.
+      if (isResumed) await termination.retry(() => store.abandon()).catch(ignoreAttemptOver);
+      else this.#observation = createObservation(this.context, this.faults, this.monitor);
+    }
     const host = (this.#host = createHost(this.context));
     host?.ended.catch(fail);
     const nemeses = (this.#nemeses = createNemeses(this.context, host, this.monitor));
@@ -71,6 +78,7 @@ export class ActiveAttempt {
     if (!unfinished?.end) nemeses.start();
 
     const { isLost } = await this.monitor.waitForEnd();
+    this.#observation?.close();
     // Redis may also have lost the record of a replacement that has ended the run.
     if (isLost && (await readRunRecord(directory.path))?.hasEnded) store.resign();
     const lastKnownAtMs =
@@ -90,6 +98,8 @@ export class ActiveAttempt {
    */
   async finish(): Promise<void> {
     const { store, termination } = this.context;
+    // A replacement that finds the outcome takes the curve from the events.
+    await termination.retry(async () => this.#observation?.publish()).catch(ignoreOutage);
     await termination.retry(() => this.storeOutcome()).catch(ignoreOutage);
     await this.monitor.drainEvents(this.#host?.close(), (robot) => this.isHostedHere(robot));
     termination.throwIfLeaving(store);
@@ -108,8 +118,9 @@ export class ActiveAttempt {
     return this.#host?.hasStarted(groupOf(this.context.config, robot), generation) ?? false;
   }
 
-  /** Stops the faults and the local robots. Idempotent. */
+  /** Stops the observer, the faults and the local robots. Idempotent. */
   async close(): Promise<void> {
+    this.#observation?.close();
     await this.#nemeses?.stop();
     await this.#host?.close();
   }
@@ -120,6 +131,7 @@ export class ActiveAttempt {
     this.#lastEventAtMs = Math.max(this.#lastEventAtMs, event.atMs ?? 0);
     if (event.kind === "planned") this.faults = decodePlan(event.reason ?? "") ?? this.faults;
     this.#nemeses?.onEvent(event);
+    this.#observation?.onEvent(event);
     directory.log(event);
     if (startedAtMs !== undefined) this.report.start(startedAtMs);
     this.report.onEvent(event);
@@ -153,6 +165,27 @@ function createHost(context: RunContext): Host | undefined {
     logLevel,
     stderr,
     protocolSource: options.protocolSource,
+  });
+}
+
+/** Starts observing an attempt, with an observer that has seen no other. */
+function createObservation(
+  context: RunContext,
+  plan: FaultPlan,
+  monitor: RunMonitor,
+): ObservationLoop {
+  const { store, config, options, logger, termination } = context;
+  return new ObservationLoop({
+    store,
+    config,
+    plan,
+    monitor,
+    source: options.protocolSource,
+    onOutput: (text) => logger.warn({ event: "observer-stderr", text }),
+    onEnd: (end) => {
+      logger.debug({ event: "observation-ended", ...end });
+      termination.settle(end);
+    },
   });
 }
 

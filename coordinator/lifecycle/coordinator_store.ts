@@ -47,6 +47,9 @@ if id == ARGV[1] and state and state ~= 'lost' and not isActive(state) then retu
 if id ~= ARGV[1] and tonumber(createdAtMs or 0) > tonumber(ARGV[2]) then return end
 redis.call('UNLINK', unpack(KEYS))`;
 
+const ABANDON_SCRIPT = `
+if isActive(state) then redis.call('HSET', KEYS[1], 'state', 'lost', 'abandoned', 1) end`;
+
 const ACKNOWLEDGE_SCRIPT = `
 redis.call('UNLINK', KEYS[2])
 redis.call('HSET', KEYS[1], 'reported', 1)`;
@@ -85,8 +88,14 @@ export class CoordinatorStore extends RunStore {
     this.#isDeposed = true;
   }
 
+  /** Marks the attempt as lost, unless it has an outcome, because its observer is gone. */
+  async abandon(): Promise<void> {
+    if (!this.#isDeposed) await this.eval(ABANDON_SCRIPT, [this.keys.run]);
+  }
+
   /** Finds out why this attempt is lost. */
   async causeOfLoss(): Promise<LostAttempt["cause"]> {
+    if (await this.redis.hget(this.keys.run, "abandoned")) return "coordinator-replaced";
     const server = await this.redis.eval(
       `${ATTEMPT_FUNCTIONS}\nreturn serverId()`,
       1,

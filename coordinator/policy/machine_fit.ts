@@ -9,7 +9,11 @@ import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { formatGigabytes, formatThousands, pluralize } from "../../lib/format.ts";
 import type { Graph } from "../../lib/gossip/topology.ts";
 import { spreadRoundsMax } from "../../lib/gossip/spread_rounds.ts";
-import { isAntiEntropy } from "../../robots/protocols/choice.ts";
+import {
+  isAntiEntropy,
+  lastObservedRound,
+  nextObservedRound,
+} from "../../robots/protocols/choice.ts";
 
 /** Measured private memory of a process with one robot and a small secret. */
 const PROCESS_BYTES = 35e6;
@@ -174,11 +178,19 @@ export function defaultTimeouts(
   secretBytes: number,
   graph?: Graph,
 ): { timeoutMs: number; idleTimeoutMs: number } {
+  const workMs = run.robots * TIMEOUT_MS_PER_ROBOT + groupCount(run) * TIMEOUT_MS_PER_PROCESS;
+  if (run.protocol.isObserved) {
+    // Each observed round counts as progress, so a slow observer gets as long as it needs.
+    const slackMs = TIMEOUT_MS_MIN + workMs;
+    return {
+      timeoutMs: slackMs + lastObservedRound(run.protocol) * run.gossipMs,
+      idleTimeoutMs: slackMs + nextObservedRound(run.protocol, 0)! * run.gossipMs,
+    };
+  }
   const isPushPull =
     isAntiEntropy(run.protocol) && run.protocol.parameters.exchange === "push-pull";
   const rounds = graph ? idleRounds(graph, isPushPull) : TIMEOUT_ROUNDS;
   const spreadMs = graph ? spreadRoundsMax(graph, { isPushPull }) * run.gossipMs : 0;
-  const workMs = run.robots * TIMEOUT_MS_PER_ROBOT + groupCount(run) * TIMEOUT_MS_PER_PROCESS;
   // A robot that restarts waits for the quiet period again, even if it had already won.
   const idleTimeoutMs = Math.max(TIMEOUT_MS_MIN, workMs + rounds * run.gossipMs + 2 * run.quietMs);
   const msPerByte = run.robots / TRANSFER_BYTES_PER_MS + run.gossipMs / TRANSFER_BYTES_PER_ROUND;

@@ -11,6 +11,8 @@ import type { HearsayEvent } from "../../lib/events.ts";
 import { progressOf } from "../../ui/recording/event_progress.ts";
 import { type CrashSettings, RunCrashes } from "../../robots/redis/run_crashes.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
+import type { ObservedRound, RunObservation } from "../../lib/gossip/observation.ts";
+import { type ObservedUpdate, observedUpdateOf } from "../../lib/gossip/observed_event.ts";
 
 export interface MessageCounts {
   /** Number of messages passed to a transport. */
@@ -130,6 +132,10 @@ export class RunTally {
   writtenAtMs: number | undefined;
   /** Why the run cannot finish at the moment, according to its coordinator. */
   obstacle: ReportedObstacle | undefined;
+  /** The observed rounds so far, in order. It lacks the first ones if Redis has trimmed their events. */
+  readonly curve: ObservedRound[] = [];
+  /** The latest observed round, with the observer's names and notes. */
+  observed: ObservedUpdate | undefined;
   /** Number of robots that have reported their progress, including those that joined later. */
   started = 0;
   /** Number of started survivors that currently know the whole secret. */
@@ -232,6 +238,19 @@ export class RunTally {
     return this.#timeline.measure({ startedAtMs, gossipMs }, this.#hasExited);
   }
 
+  /** Returns the result of an observed run so far. Its costs end with the latest observed round. */
+  observation(startedAtMs: number, gossipMs: number): RunObservation {
+    const { row, names = [], notes = [] } = this.observed ?? {};
+    const { timeMs = 0, values = {} } = row ?? {};
+    const measured = this.#timeline.measure(
+      { startedAtMs, gossipMs },
+      this.#hasExited,
+      startedAtMs + timeMs,
+    );
+    const totals = measured && { ...measured.end, timeMs };
+    return { names, values, curve: this.curve, notes, survivors: this.crashes.survivors, totals };
+  }
+
   /** Returns the samples from which {@linkcode measure} computes its result. */
   samples(): TimelineSample[] {
     return this.#timeline.samples(this.#hasExited);
@@ -242,6 +261,7 @@ export class RunTally {
     generation === this.#deadGenerations.get(slot);
 
   apply(event: HearsayEvent): void {
+    if (event.kind === "observed") return this.#recordRound(event);
     if (event.kind === "crashed") return this.#recordCrash(event);
     if (event.kind === "warning") return this.#recordWarning(event);
     if (event.kind === "restarted" && event.host !== this.crashErrors.get(event.robot)?.host)
@@ -420,6 +440,13 @@ export class RunTally {
       this.#presumedDead.delete(robot);
     }
     this.#deadGenerations.set(robot, generation ?? 0);
+  }
+
+  #recordRound(event: HearsayEvent): void {
+    const update = observedUpdateOf(event);
+    if (update === undefined || update.row.round <= (this.observed?.row.round ?? -1)) return;
+    this.observed = update;
+    this.curve.push(update.row);
   }
 
   #recordCrash(event: HearsayEvent): void {

@@ -87,13 +87,16 @@ export class RunTimeline {
    * Returns the measurements so far, or null if events are missing, because they would be wrong.
    *
    * @param hasExited Says whether a generation of a process has died or been replaced.
+   * @param untilMs The time of the last sample to count.
    */
   measure(
     run: { readonly startedAtMs: number; readonly gossipMs: number },
     hasExited: (slot: string, generation: number) => boolean,
+    untilMs = Infinity,
   ): GossipMeasurements | null {
     if (this.#hasGap) return null;
-    return measure(this.samples(hasExited), {
+    const samples = this.samples(hasExited).filter(({ atMs }) => atMs <= untilMs);
+    return measure(samples, {
       ...run,
       delivered: this.#delivered(),
       robots: this.#crashes.survivors,

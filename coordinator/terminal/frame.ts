@@ -62,6 +62,7 @@ const STATE_STYLES: Record<RunState, TextStyle> = {
   dealing: "cyan",
   running: "cyan",
   won: "green",
+  measured: "green",
   stopped: "yellow",
   failed: "red",
   lost: "yellow",

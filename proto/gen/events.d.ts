@@ -44,6 +44,7 @@ export namespace hearsay {
             histogram: number[];
             messageName: string;
             firstDeliveries: number;
+            observation: string;
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -84,6 +85,7 @@ export namespace hearsay {
                 histogram?: (number[]|null);
                 messageName?: (string|null);
                 firstDeliveries?: (number|null);
+                observation?: (string|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = hearsay.v1.Event.$Properties;

@@ -65,6 +65,7 @@ export const hearsay = $root.hearsay = (() => {
              * @property {Array.<number>|null} [histogram] Event histogram
              * @property {string|null} [messageName] Event messageName
              * @property {number|null} [firstDeliveries] Event firstDeliveries
+             * @property {string|null} [observation] Event observation
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -376,6 +377,14 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.firstDeliveries = 0;
 
             /**
+             * Event observation.
+             * @member {string} observation
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.observation = "";
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -470,6 +479,8 @@ export const hearsay = $root.hearsay = (() => {
                     w.uint32(/* id 34, wireType 2 =*/274).string(m.messageName);
                 if (m.firstDeliveries != null && $Object.hasOwnProperty.call(m, "firstDeliveries") && !$Object.is(m.firstDeliveries, 0))
                     w.uint32(/* id 35, wireType 1 =*/281).double(m.firstDeliveries);
+                if (m.observation != null && $Object.hasOwnProperty.call(m, "observation") && m.observation !== "")
+                    w.uint32(/* id 36, wireType 2 =*/290).string(m.observation);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -817,6 +828,15 @@ export const hearsay = $root.hearsay = (() => {
                                 m.firstDeliveries = v;
                             else
                                 delete m.firstDeliveries;
+                            continue;
+                        }
+                    case 36: {
+                            if (u !== 2)
+                                break;
+                            if ((v = r.stringVerify()).length)
+                                m.observation = v;
+                            else
+                                delete m.observation;
                             continue;
                         }
                     }

@@ -10,6 +10,7 @@ import type { MessageSource } from "../../lib/transport/transport.ts";
 import { ProtocolError } from "../protocols/runner.ts";
 import { entryTimeMs } from "../redis/redis_clock.ts";
 import type { RunConfig } from "../redis/run_config.ts";
+import { hasWinner } from "../protocols/choice.ts";
 
 /** Between two ticks, a robot may relay a broadcast for each word and robot, and this many messages more. */
 const EXTRA_MESSAGES_MAX = 1000;
@@ -30,15 +31,16 @@ export class Amplification {
    * @throws ProtocolError if there have been too many.
    */
   add(source: MessageSource, neighbors: number): void {
-    const { gossipMs, robots, secret } = this.#config;
+    const { gossipMs, robots, secret, protocol } = this.#config;
     const storedAtMs = entryTimeMs(source);
     if (this.#added++ === 0) this.#firstStoredAtMs = storedAtMs;
     // After a pause, a robot handles the messages of many rounds at once.
     const rounds = 1 + Math.max(0, storedAtMs - this.#firstStoredAtMs) / gossipMs;
-    if (this.#added <= EXTRA_MESSAGES_MAX + neighbors * (secret.wordCount + robots * rounds))
-      return;
+    const peers = protocol.isOverlay ? robots - 1 : neighbors;
+    if (this.#added <= EXTRA_MESSAGES_MAX + peers * (secret.wordCount + robots * rounds)) return;
+    const detail = hasWinner(this.#config) ? " without new words" : "";
     throw new ProtocolError(
-      `message storm: it sent over ${formatThousands(this.#added)} messages between two ticks, in response to messages without new words`,
+      `message storm: it sent over ${formatThousands(this.#added)} messages between two ticks, in response to messages${detail}`,
     );
   }
 }

@@ -86,8 +86,7 @@ export class RobotFaults implements PublishingFaults {
   }
 
   /** Reads the robot's faulty clock, in milliseconds since the Unix epoch. It may go backward. */
-  now(): number {
-    const trueMs = monotonicNowMs();
+  now(trueMs = monotonicNowMs()): number {
     if (this.#group.clocks.idle) return trueMs;
     const { startedAtMs } = this.#group.options;
     return startedAtMs + this.#group.clocks.read(this.#self, trueMs - startedAtMs);

@@ -17,6 +17,7 @@ import { KEY_TTL_MS, type RunKeys } from "./keys.ts";
 import { entryTimeMs, RedisClock } from "./redis_clock.ts";
 import { groupSize } from "./robot_groups.ts";
 import { nextEntries } from "./scan_stream.ts";
+import { describeObservedRound, observedUpdateOf } from "../../lib/gossip/observed_event.ts";
 
 /** Maximum length of the event stream: enough for a typical run, and about 25 MB at most. */
 const EVENTS_MAX = 100_000;
@@ -44,6 +45,7 @@ const LOGGED_KINDS: ReadonlySet<string> = new Set<EventKind>([
   "returned",
   "hindered",
   "stuck",
+  "observed",
   "warning",
   "invariant-violated",
 ]);
@@ -71,7 +73,10 @@ export async function appendEvents(
   redis: RedisClient,
   keys: RunKeys,
   events: readonly HearsayEvent[],
-  attempt?: Pick<Attempt, "id" | "clock"> & { readonly pieceName?: string },
+  attempt?: Pick<Attempt, "id" | "clock"> & {
+    readonly pieceName?: string;
+    readonly hasWinner?: boolean;
+  },
 ): Promise<void> {
   if (events.length === 0) return;
   const pipeline = redis.pipeline();
@@ -81,7 +86,7 @@ export async function appendEvents(
   const lines: string[] = [];
   for (const event of events) {
     const { kind, robot, count = 1 } = event;
-    const text = eventText(event, attempt?.pieceName ?? "word");
+    const text = eventText(event, attempt?.pieceName ?? "word", attempt?.hasWinner ?? true);
     if (LOGGED_KINDS.has(kind)) lines.push(text);
     const body = Buffer.from(encodeEvent({ ...event, sentAtMs }, nowMs));
     const fields = [
@@ -175,11 +180,11 @@ export function eventOf({ id, body }: StreamEntry, offsetMs = 0): HearsayEvent |
 }
 
 /** Describes an event to people who read the stream. The text has no words of the secret. */
-function eventText(event: HearsayEvent, unit: string): string {
+function eventText(event: HearsayEvent, unit: string, showsProgress: boolean): string {
   const { known, total } = event;
   const average = groupSize(event.robot) > 1 ? " on average" : "";
   const progress = total ? ` (has ${known ?? 0} of ${total} ${unit}s${average})` : "";
-  const text = `${sentenceOf(event, unit)}${progress}${indexesText(event)}`;
+  const text = sentenceOf(event, unit) + (showsProgress ? progress + indexesText(event) : "");
   return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}...` : text;
 }
 
@@ -194,6 +199,8 @@ function indexesText({ learned }: HearsayEvent): string {
 function sentenceOf(event: HearsayEvent, unit: string): string {
   const { kind, robot, host, reason } = event;
   const subject = robot || (host ? `host ${host}` : "the run");
+  const update = observedUpdateOf(event);
+  if (update !== undefined) return describeObservedRound(update.row);
   // The reason of this event is the plan as JSON, which is meant for programs.
   if (kind === "planned") return `${subject} has a new fault plan`;
   if (kind === "crashed") return `${pluralize(event.count ?? 1, "robot")} crashed for good`;

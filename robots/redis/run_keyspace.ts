@@ -67,7 +67,7 @@ export async function expireRunKeys(
   );
 }
 
-/** Deletes the inboxes, queues and leases in `index`, and returns the number of keys deleted. */
+/** Deletes the inboxes, reports, queues and leases in `index`, and returns the number of keys deleted. */
 export async function removeDataKeys(keyspace: Keyspace, index: RunIndex): Promise<number> {
   const { lasting, transient } = await listDataKeys(keyspace, index);
   const leases = index.slots.map((slot) => keyspace.keys.lease(slot));
@@ -97,6 +97,7 @@ function slotKeys(keys: RunKeys, slots: readonly RobotId[], placement: KeyPlacem
   return slots.flatMap((slot) => [
     keys.inbox(slot, placement),
     keys.delivery(slot, placement),
+    keys.reports(slot),
     deduplication(slot),
   ]);
 }

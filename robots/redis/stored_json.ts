@@ -39,8 +39,8 @@ export function decodeRunEnd(fields: Record<string, string | undefined>): RunEnd
       win: { robot: winner, host, file: { path, bytes: Number(bytes), sha256 } },
     };
   }
-  if (state !== "stopped" && state !== "failed") return undefined;
-  const { cause = state === "stopped" ? state : "error", reason = state } = fields;
+  if (state !== "measured" && state !== "stopped" && state !== "failed") return undefined;
+  const { cause = state === "failed" ? "error" : state, reason = state } = fields;
   const isKnown = Object.hasOwn(END_STATES, cause);
   return { cause: isKnown ? (cause as keyof typeof END_STATES) : "error", reason };
 }

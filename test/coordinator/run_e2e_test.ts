@@ -202,7 +202,7 @@ describe("setup", () => {
   test("does not reopen a run that was stopped meanwhile", async () => {
     const t = await setUp();
     await t.prepare(() => t.store.end({ cause: "stopped", reason: "stopped by the test" }));
-    expect((await t.perform()).problems).toEqual(["stopped before any robot won"]);
+    expect((await t.perform()).problems).toEqual(["stopped before the run had finished"]);
   });
 
   test.each([

@@ -1,0 +1,57 @@
+/**
+ * Entry point of the process that runs a protocol's observer; see observer_child.ts. It exits when
+ * the IPC channel to the coordinator closes.
+ *
+ * @module
+ */
+import { compileProtocol } from "../../robots/protocols/compile.ts";
+import { ObserverRunner } from "../../robots/protocols/observer.ts";
+import { ProtocolError } from "../../robots/protocols/runner.ts";
+import { RunCrashes } from "../../robots/redis/run_crashes.ts";
+import type { ObserverReply, ObserverSettings } from "./observer_child.ts";
+import type { AssembledRound } from "./round_assembler.ts";
+
+function serve({ config, source, plan }: ObserverSettings): void {
+  const { protocol: choice, robots, gossipMs } = config;
+  const module = source && compileProtocol(source);
+  const runner = new ObserverRunner({ choice, module, robots, gossipMs, plan });
+  const crashes = new RunCrashes(config);
+
+  process.on("message", ({ round, parts }: AssembledRound) => {
+    const reports = new Map<number, unknown>();
+    let missingReports = 0;
+    for (const { json, isStandIn } of parts) {
+      for (const [robot, report] of Object.entries(JSON.parse(json) as object)) {
+        // The report may have been taken before the crash.
+        if (crashes.timeMs(Number(robot) - 1) <= round * gossipMs) continue;
+        reports.set(Number(robot), report);
+        if (isStandIn) missingReports += 1;
+      }
+    }
+    try {
+      const row = runner.observe(reports, missingReports);
+      const { names, notes } = runner.observation;
+      reply({ update: { row, names, notes, violation: runner.violation }, end: endOf(runner) });
+    } catch (error) {
+      if (!(error instanceof ProtocolError)) throw error;
+      reply({ end: { cause: "protocol-error", reason: error.message } });
+    }
+  });
+}
+
+function endOf({ ending }: ObserverRunner): ObserverReply["end"] {
+  if (ending?.kind === "measured") return { cause: "measured", reason: ending.reason };
+  if (ending?.kind === "timed-out") return { cause: "timeout", reason: ending.reason };
+  return ending?.kind === "failed" ? { cause: "violation", reason: ending.reason } : undefined;
+}
+
+function reply(message: ObserverReply): void {
+  process.send?.(message, () => {});
+}
+
+process.once("message", serve);
+process.on("disconnect", () => process.exit());
+// The coordinator may have died while this module was loading.
+if (!process.connected) process.exit();
+// These signals may reach the whole process group, and the coordinator decides what they mean.
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => {});

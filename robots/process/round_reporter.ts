@@ -1,0 +1,191 @@
+/**
+ * Takes the reports of a process's robots in each observed round, and sends them to Redis.
+ *
+ * @module
+ */
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { sleep } from "../../lib/platform/deadline.ts";
+import { lastObservedRound, nextObservedRound } from "../protocols/choice.ts";
+import { ignoreOutage } from "../redis/errors.ts";
+import {
+  partBytes,
+  REPORT_BATCH_BYTES,
+  reportBacklogBytesMax,
+  type ReportPart,
+} from "../redis/report_streams.ts";
+import type { GroupContext } from "./context.ts";
+
+/** A part ends after this many characters, so that a large round needs no large command. */
+const PART_CHARS = 32 * 1024;
+
+/** A process that takes its reports later than this was paused or overloaded, and its round is marked. */
+const LATE_MS_MAX = 1000;
+
+/** The pause while Redis is unavailable or the stream is full. */
+const RETRY_MS = 100;
+
+const DROPPED =
+  "dropped reports because the observer or Redis did not keep up; raise observeEvery or --gossip-interval";
+
+export interface RoundReporterOptions {
+  readonly context: GroupContext;
+  /** Returns the number and report of each robot that is up. `atMs` is on the local clock. */
+  readonly collect: (atMs: number) => Iterable<readonly [robot: number, report: unknown]>;
+  /** Called after the last round, when further gossip could change no result. */
+  readonly onFinished: () => void;
+  /** Called if Redis refuses the reports for another reason than an outage. */
+  readonly onError: (error: unknown) => void;
+}
+
+export class RoundReporter {
+  readonly #options: RoundReporterOptions;
+  readonly #bytesMax: number;
+  /** The parts that Redis has not taken yet. */
+  readonly #queue: ReportPart[] = [];
+  #queuedBytes = 0;
+  /** The last round that is being sent, or has been. It must stay whole. */
+  #sendingRound = -1;
+  #sending: Promise<void> | undefined;
+  #firstRound = 0;
+  #nextRound: number | undefined;
+  /** The time before which no reports are taken, so that slow ones leave half of the CPU to gossip. */
+  #restUntilMs = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #hasDropped = false;
+  #isClosed = false;
+
+  constructor(options: RoundReporterOptions) {
+    this.#options = options;
+    this.#bytesMax = reportBacklogBytesMax(options.context.run.config, options.context.group);
+  }
+
+  /** Begins to report. @param upSinceMs When the robots came up, in milliseconds since time zero. */
+  start(upSinceMs: number): void {
+    if (this.#isClosed) return;
+    const { protocol, gossipMs } = this.#options.context.run.config;
+    this.#nextRound = upSinceMs === 0 ? 0 : nextObservedRound(protocol, upSinceMs / gossipMs);
+    this.#firstRound = this.#nextRound ?? lastObservedRound(protocol) + 1;
+    if (this.#nextRound !== undefined) return this.#schedule();
+    // An empty round after the last one tells the coordinator not to wait for this process.
+    this.#enqueue(this.#firstRound, ["{}"], false);
+    this.#options.onFinished();
+  }
+
+  /**
+   * Reports the rounds that are due. Call it before each change to a robot: a timer can be late, and
+   * the reports then still show the state at the time of their round.
+   */
+  reportDue(): void {
+    if (this.#nextRound === undefined) return;
+    const dueAtMs = Math.max(this.#timeOf(this.#nextRound), this.#restUntilMs);
+    const nowMs = monotonicNowMs();
+    if (nowMs < dueAtMs) return;
+    const { context, collect, onFinished } = this.#options;
+    const { protocol, gossipMs } = context.run.config;
+    const parts = encodeParts(collect(dueAtMs));
+    // A report that throws ends the run.
+    if (this.#isClosed) return;
+    let round: number | undefined = this.#nextRound;
+    for (
+      ;
+      round !== undefined && this.#timeOf(round) <= nowMs;
+      round = nextObservedRound(protocol, round)
+    ) {
+      const atMs = this.#timeOf(round);
+      // Round 0 precedes all gossip, however long the robots take to start.
+      const isLate = (round > 0 && nowMs - atMs > LATE_MS_MAX) || dueAtMs - atMs > gossipMs / 2;
+      this.#enqueue(round, parts, isLate);
+    }
+    this.#nextRound = round;
+    const endMs = monotonicNowMs();
+    this.#restUntilMs = endMs + Math.min(endMs - nowMs, LATE_MS_MAX);
+    if (round === undefined) onFinished();
+  }
+
+  /** Stops reporting. Resolves once the remaining reports are sent, or Redis takes no more. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#nextRound = undefined;
+    clearTimeout(this.#timer);
+    await this.#sending;
+  }
+
+  #timeOf(round: number): number {
+    const { startedAtMs, config } = this.#options.context.run;
+    return startedAtMs + round * config.gossipMs;
+  }
+
+  #schedule(): void {
+    this.reportDue();
+    if (this.#nextRound === undefined) return;
+    const waitMs = Math.max(this.#timeOf(this.#nextRound), this.#restUntilMs) - monotonicNowMs();
+    this.#timer = setTimeout(() => this.#schedule(), Math.max(1, Math.ceil(waitMs)));
+  }
+
+  #enqueue(round: number, parts: readonly string[], isLate: boolean): void {
+    this.#makeRoom();
+    const { generation } = this.#options.context;
+    const header = {
+      round,
+      generation,
+      isLate,
+      partCount: parts.length,
+      firstRound: this.#firstRound,
+    };
+    for (const [i, reports] of parts.entries()) {
+      const part = { ...header, part: i + 1, reports };
+      this.#queue.push(part);
+      this.#queuedBytes += partBytes(part);
+    }
+    this.#sending ??= this.#send().catch(this.#options.onError);
+  }
+
+  /** Drops the oldest rounds rather than the newest, because the last round has the result. */
+  #makeRoom(): void {
+    while (this.#queuedBytes > this.#bytesMax) {
+      const index = this.#queue.findIndex(({ round }) => round > this.#sendingRound);
+      if (index < 0) return;
+      this.#remove(index, this.#queue[index]!.partCount);
+      if (!this.#hasDropped) this.#options.context.reporter.record("warning", { reason: DROPPED });
+      this.#hasDropped = true;
+    }
+  }
+
+  #remove(index: number, count: number): void {
+    for (const part of this.#queue.splice(index, count)) this.#queuedBytes -= partBytes(part);
+  }
+
+  async #send(): Promise<void> {
+    const { store, group } = this.#options.context;
+    while (this.#queue.length > 0) {
+      let count = 0;
+      for (let bytes = 0; bytes < REPORT_BATCH_BYTES && count < this.#queue.length; count++)
+        bytes += partBytes(this.#queue[count]!);
+      const batch = this.#queue.slice(0, count);
+      this.#sendingRound = batch.at(-1)!.round;
+      const accepted = await store.reports.append(group, batch, this.#bytesMax).catch(ignoreOutage);
+      this.#remove(0, accepted ?? 0);
+      if (accepted === count) continue;
+      if (this.#isClosed) break;
+      await sleep(RETRY_MS);
+    }
+    this.#sending = undefined;
+  }
+}
+
+/** Encodes reports as one or more JSON objects. */
+function encodeParts(reports: Iterable<readonly [number, unknown]>): string[] {
+  const parts: string[] = [];
+  let members: string[] = [];
+  let chars = 0;
+  for (const [robot, report] of reports) {
+    if (chars >= PART_CHARS) {
+      parts.push(`{${members.join()}}`);
+      members = [];
+      chars = 0;
+    }
+    members.push(`"${robot}":${JSON.stringify(report)}`);
+    chars += members.at(-1)!.length;
+  }
+  return [...parts, `{${members.join()}}`];
+}
