@@ -18,7 +18,7 @@ import { QuiescenceHonesty } from "./quiescence_honesty.ts";
 import { RightFile } from "./right_file.ts";
 import { SingleWinner } from "./single_winner.ts";
 import { Supervision } from "./supervision.ts";
-import { isAntiEntropy } from "../../robots/protocols/choice.ts";
+import { hasWinner, isAntiEntropy } from "../../robots/protocols/choice.ts";
 
 /**
  * Creates the checkers for one run. One bug can make several checkers fail, so the checkers that
@@ -37,13 +37,13 @@ export function secretCheckers(truth: GroundTruth): {
     ...(isAntiEntropy(truth.protocol) && !truth.hasFlowControl ? [new ExchangeModel(truth)] : []),
     new LamportOrder(truth),
     new MessageIds(truth),
-    new PrematureWinner(truth),
-    new SingleWinner(truth),
-    new RightFile(truth),
+    ...(hasWinner(truth)
+      ? [new PrematureWinner(truth), new SingleWinner(truth), new RightFile(truth)]
+      : []),
     new NoLostWord(truth),
     new BoundedInbox(truth),
     new Supervision(truth),
-    honesty,
+    ...(hasWinner(truth) ? [honesty] : []),
     ...(truth.protocol.promisesConvergence ? [new Convergence(truth)] : []),
   ];
   return { all, honesty };

@@ -1,0 +1,45 @@
+/**
+ * Shows and saves the numbers that an observer has returned in a sweep.
+ *
+ * @module
+ */
+import { writeFileSync } from "node:fs";
+import { formatThousands } from "../../lib/format.ts";
+import { curveCsv, formatObserved } from "../../lib/gossip/observation.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import type { Tally } from "../../lib/simulation/tally.ts";
+import { renderLine } from "../../ui/terminal/line.ts";
+import { observationLines } from "../../ui/terminal/observation_lines.ts";
+import { table } from "../../ui/terminal/table.ts";
+import { glyphsOf, hasColor, type Output } from "../../ui/terminal/terminal.ts";
+import { columnsOf } from "../../ui/terminal/wrap.ts";
+
+/** Returns a table with the curves of one run, or with the final values of several. */
+export function observedTable({ runs, totals: { observation } }: Tally, stream: Output): string[] {
+  if (observation === undefined || observation.names.length === 0) return [];
+  if (runs === 1) {
+    const space = { glyphs: glyphsOf(process.env), columns: columnsOf(stream) };
+    const isColored = hasColor(stream, process.env);
+    return observationLines(observation, space).map((line) => renderLine(line, isColored));
+  }
+  const rows = observation.names.map((name) => {
+    const range = observation.ranges[name];
+    const values = [observation.values[name], range?.min, range?.max];
+    return [name, ...values.map(formatObserved), formatThousands(range?.runs ?? 0)];
+  });
+  const titles = ["in the last round", "mean", "min", "max", "runs"];
+  return table(
+    titles.map((title, index) => ({ title, right: index > 0 })),
+    rows,
+    stream,
+  );
+}
+
+/** Writes the curve of a single run, if it has finished. @throws UserError if that fails. */
+export function saveCurve({ totals: { observation } }: Tally, path: string): void {
+  try {
+    if (observation) writeFileSync(path, curveCsv(observation));
+  } catch (error) {
+    throw new UserError(`cannot write the curve ${path}: ${(error as Error).message}`);
+  }
+}
