@@ -54,6 +54,11 @@ export function pluralize(count: number, noun: string): string {
   return `${formatThousands(count)} ${noun}${count === 1 ? "" : "s"}`;
 }
 
+/** Makes a phrase the start of a sentence. */
+export function capitalize(phrase: string): string {
+  return phrase.charAt(0).toUpperCase() + phrase.slice(1);
+}
+
 /** Formats a repetition count: `once`, `twice`, `3 times`. */
 export function times(count: number): string {
   return count === 1 ? "once" : count === 2 ? "twice" : `${formatThousands(count)} times`;

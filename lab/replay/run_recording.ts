@@ -23,6 +23,9 @@ import { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
  */
 export const RECORDED_EVENTS_MAX = 750_000;
 
+/** Maximum total length of the messages' `data`, of which one message alone can have 64 KiB. */
+const DATA_CHARACTERS_MAX = 50_000_000;
+
 export class RunRecording {
   /** What each robot has learned, and from which message. */
   readonly learnings: Learning[] = [];
@@ -37,6 +40,7 @@ export class RunRecording {
   #receivedId = "";
   #ticks = 0;
   #events = 0;
+  #dataCharacters = 0;
 
   /**
    * Creates an empty recording.
@@ -51,9 +55,9 @@ export class RunRecording {
     this.#known = Array.from({ length: scenario.robots }, () => []);
   }
 
-  /** Whether the run has exceeded {@linkcode RECORDED_EVENTS_MAX}. Later steps are ignored. */
+  /** Whether the run is too large to record. Later steps are ignored. */
   get isTruncated(): boolean {
-    return this.#events > RECORDED_EVENTS_MAX;
+    return this.#events > RECORDED_EVENTS_MAX || this.#dataCharacters > DATA_CHARACTERS_MAX;
   }
 
   /**
@@ -62,6 +66,7 @@ export class RunRecording {
    */
   readonly step = (step: SimulationStep): void => {
     if (step.kind === "sent" || step.kind === "ticked") this.#events += 1;
+    if (step.kind === "sent" && "data" in step) this.#dataCharacters += step.data?.length ?? 0;
     if (this.isTruncated) return;
     const atUs = Math.round(step.atMs * 1000);
     switch (step.kind) {

@@ -64,10 +64,13 @@ export function observationLines(
   const hasRange = besideRange >= CURVE_COLUMNS_MIN;
   const curveColumns = Math.min(CURVE_COLUMNS_MAX, hasRange ? besideRange : free);
   const stretches = sketch.coarsen(Math.max(1, curveColumns));
+  // A long run can outlast its first events in Redis.
+  const { firstRound } = stretches[0]!;
+  const heading = firstRound > 0 ? `from round ${formatThousands(firstRound)}` : "curve";
   const margin = span(" ".repeat(indent));
   const table = rows.map(({ name, value, range, draw }): TerminalLine => {
     const style = draw === undefined ? "dim" : name === MISSING_LABEL ? "yellow" : undefined;
-    const curve = draw ? stretches.map(draw).join("") : "curve";
+    const curve = draw ? stretches.map(draw).join("") : heading;
     return [
       margin,
       span(`${name.padEnd(nameColumns)}  ${value.padStart(valueColumns)}  `, style),

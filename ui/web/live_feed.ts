@@ -23,6 +23,8 @@ const RETRY_MS = 1000;
 
 export class LiveFeed {
   readonly #feed = new SseFeed(randomBytes(4).toString("hex"));
+  /** The latest text of each retained event. */
+  readonly #retained = new Map<string, string>();
   #bytes = 0;
 
   /** Whether the history exceeds its size limit and should be cleared. */
@@ -49,6 +51,13 @@ export class LiveFeed {
     this.#write(formatEvent(event, JSON.stringify(value)));
   }
 
+  /** Sends an event to all clients, and keeps only its latest value for those that connect later. */
+  retain(event: string, value: unknown): void {
+    const text = formatEvent(event, JSON.stringify(value));
+    this.#retained.set(event, text);
+    this.#write(text);
+  }
+
   #write(text: string): void {
     for (const { response } of this.#feed.subscribers) {
       if (response.writableLength > BACKLOG_BYTES_MAX) response.destroy();
@@ -56,9 +65,10 @@ export class LiveFeed {
     }
   }
 
-  /** Discards the replay history. */
+  /** Discards the replay history and the retained events. */
   clearHistory(): void {
     this.#feed.discard(Infinity);
+    this.#retained.clear();
     this.#bytes = 0;
   }
 
@@ -70,6 +80,8 @@ export class LiveFeed {
   listen(response: ServerResponse, lastId: string | undefined): void {
     const missed = this.#feed.takeUnsent(this.#feed.subscribe(response, lastId));
     response.write(`retry: ${RETRY_MS}\n\n`);
+    // These come first, because a client may disconnect when it reads the end of the history.
+    for (const text of this.#retained.values()) response.write(text);
     response.write((missed ?? this.#feed.entries).join(""));
     response.write(formatEvent("present", "0"));
   }

@@ -21,7 +21,8 @@ import { METRICS_CONTENT_TYPE } from "../../lib/platform/prometheus.ts";
 
 export interface LiveServerOptions extends ListenOptions {
   readonly feed: LiveFeed;
-  readonly page: string;
+  /** The markup, or a function that returns it if it can change. */
+  readonly page: string | (() => string);
   /** Returns metrics in the Prometheus text format. */
   readonly metrics?: () => string;
   /**
@@ -64,7 +65,7 @@ function createApp(
   });
   app.notFound((c) => c.html(NOT_FOUND_PAGE, 404));
   app.use(methodNotAllowed({ app }));
-  app.get("/", (c) => c.html(page));
+  app.get("/", (c) => c.html(typeof page === "string" ? page : page()));
   app.get("/events", (c) => {
     // Browsers send the Last-Event-ID header only when they reconnect automatically. When the page
     // opens a new connection itself, it passes the ID in the `last` query parameter.

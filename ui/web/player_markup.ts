@@ -51,25 +51,26 @@ const COMMON_LEGEND = [
   legendEntry(14, '<circle class="vanished" cx="7" cy="7" r="6" stroke-dasharray="3 2"/>', "down"),
 ].join("");
 
+const CRASHED_LEGEND = legendEntry(
+  14,
+  '<circle class="crashed" cx="7" cy="7" r="6" stroke-dasharray="3 2"/>',
+  "crashed for good",
+);
+
 const WINNER_LEGEND = [
-  legendEntry(
-    14,
-    '<circle class="crashed" cx="7" cy="7" r="6" stroke-dasharray="3 2"/>',
-    "crashed for good",
-  ),
   legendEntry(14, `${ROBOT}<circle class="hollow" cx="7" cy="7" r="6"/>`, "quiescent"),
   legendEntry(14, `${ROBOT}<circle class="winner" cx="7" cy="7" r="6"/>`, "winner"),
 ].join("");
 
 /** Returns the player's markup. `run` determines the speed units and legend entries. */
 export function playerElements(
-  run: { readonly roundS?: number; readonly gossip?: unknown },
+  run: { readonly roundS?: number; readonly gossip?: unknown; readonly observed?: unknown },
   noun: "robot" | "node" = "robot",
 ): Html {
   const legend =
     run.gossip === undefined
-      ? ACTIVITY_LEGEND + COMMON_LEGEND
-      : WORD_LEGEND + COMMON_LEGEND + WINNER_LEGEND;
+      ? ACTIVITY_LEGEND + COMMON_LEGEND + (run.observed ? CRASHED_LEGEND : "")
+      : WORD_LEGEND + COMMON_LEGEND + CRASHED_LEGEND + WINNER_LEGEND;
   return markup(`<section class="player" aria-label="Player">
 <div id="rings" data-noun="${noun}"></div>
 <p id="about" class="hint" aria-live="polite"></p>

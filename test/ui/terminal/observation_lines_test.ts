@@ -39,14 +39,21 @@ test("shows the last value, the curve and the range of each name", () => {
     }),
     2,
   );
-  expect(render(curve, ["never"]).join("\n")).toMatchInlineSnapshot();
+  expect(render(curve, ["never"]).join("\n")).toMatchInlineSnapshot(`
+    "observed           round 7  curve                       range
+    never                    -                              no value
+    error               1e-280  █▇▆▅▄▃▂▁                    1e-280 to 1, log
+    drift                   -4  █▇▆▅▄▃▂▁                    -4 to 3
+    late                     2      ▁▁▁▁                    constant
+    missing reports          0    !                         in 1 round"
+  `);
 });
 
 test("keeps one spike and one marked round among 50,000", () => {
   const [, values, marks] = render(
     curveOf(50_000, (round) => ({ x: Number(round === 12_345) }), 40_001),
   );
-  expect(values).toMatch(/ ▁{6}█▁+ +0 to 1$/);
+  expect(values).toMatch(/ ▁{5}█▁+ +0 to 1$/);
   expect(marks).toMatch(/^missing reports +0 +! +in 1 round$/);
 });
 

@@ -11,6 +11,11 @@ const secret = new SecretPanel();
 const { player, currentRun } = startLiveView({
   secret: (data) => secret.reset(JSON.parse(data) as PageSecret),
   words: (data) => secret.add(JSON.parse(data) as KnownWordsRecord),
+  observation: (data) => {
+    // The server renders and escapes this markup.
+    const charts = document.querySelector("#observation");
+    if (charts) charts.innerHTML = JSON.parse(data) as string;
+  },
   redis: (data) => showRedisState(JSON.parse(data) as RedisState),
   warnings: (data) => showWarnings(JSON.parse(data) as string[]),
 });

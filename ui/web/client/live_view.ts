@@ -76,11 +76,6 @@ export function startLiveView(
   let isWaiting = false;
   let silence = "none";
   const onMetadata = (data: string): void => {
-    // Metadata after the outcome belongs to the next run. Reloading resets every view.
-    if (outcome !== undefined) {
-      disconnect();
-      return location.reload();
-    }
     const {
       title,
       metadata,
@@ -96,6 +91,13 @@ export function startLiveView(
       isWaiting: boolean;
       network: NetworkSettings;
     };
+    // Metadata that follows the outcome, or needs other markup, belongs to the next run. Reloading
+    // resets every view.
+    const hasCharts = document.querySelector("#observation") !== null;
+    if (outcome !== undefined || hasCharts !== (metadata.observed !== undefined)) {
+      disconnect();
+      return location.reload();
+    }
     if (controls !== null) showNetwork(network);
     find("#title").textContent = title;
     document.querySelector("#setup")?.replaceChildren(describeSetup(metadata));

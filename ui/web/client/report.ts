@@ -57,8 +57,8 @@ function showSecret(
  * Returns the time that the replay shows first: the end, unless the run ends by stopping every node,
  * which would look like a failure. It then returns the moment before that shutdown.
  */
-function openingTimeS({ robots, endS }: RunData): number {
-  if (robots.total > 0 || robots.upAt(endS) > 0) return endS;
+function openingTimeS({ robots, endS, metadata }: RunData): number {
+  if (metadata.gossip || metadata.observed || robots.upAt(endS) > 0) return endS;
   const lastReturnS = Math.max(0, ...robots.outages.map(({ toS }) => toS).filter(Number.isFinite));
   const firstStop = robots.outages.find(({ fromS }) => fromS > lastReturnS);
   return firstStop === undefined ? endS : firstStop.fromS - BEFORE_SHUTDOWN_S;

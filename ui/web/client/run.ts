@@ -29,6 +29,8 @@ export interface RunMetadata {
   /** Gossip interval, if the system gossips in rounds. */
   readonly roundS?: number;
   readonly gossip?: GossipMetadata;
+  /** Replaces `gossip` in a run that has no winner, whose player shows only outages and messages. */
+  readonly observed?: Pick<GossipMetadata, "protocol">;
   /** The topology, unless the graph is complete. */
   readonly topology?: TopologyMetadata | undefined;
 }
@@ -158,9 +160,10 @@ export function hasNamedMessages({ gossip }: RunMetadata): boolean {
 }
 
 /** Names the run's protocol and topology. Returns an empty string for other systems. */
-export function describeSetup({ gossip, topology }: RunMetadata): string {
-  if (gossip?.protocol === undefined) return "";
-  return `Protocol: ${gossip.protocol}. Topology: ${topology?.description ?? "complete"}.`;
+export function describeSetup({ gossip, observed, topology }: RunMetadata): string {
+  const protocol = (gossip ?? observed)?.protocol;
+  if (protocol === undefined) return "";
+  return `Protocol: ${protocol}. Topology: ${topology?.description ?? "complete"}.`;
 }
 
 /** Returns the page's term for a piece of the secret. */

@@ -115,7 +115,8 @@ export function showRedisState(state: RedisState): void {
       return item;
     }),
   );
-  setText("#winner-key", `GET ${winner.key}\n${winner.value ?? "(nil)"}`);
+  if (document.querySelector("#winner-key"))
+    setText("#winner-key", `GET ${winner.key}\n${winner.value ?? "(nil)"}`);
   setText(
     "#tick-total",
     tickQueues === null

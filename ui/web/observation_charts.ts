@@ -1,0 +1,118 @@
+/**
+ * Renders an observer's numbers for a page, with one small chart for each name. Reports and the live
+ * page share this markup, which needs no script.
+ *
+ * @module
+ */
+import { formatDuration, formatThousands, pluralize } from "../../lib/format.ts";
+import { formatObserved } from "../../lib/gossip/observation.ts";
+import { axisFraction, extent, fittedAxis } from "./axis.ts";
+import type { CurveSketch } from "./curve_sketch.ts";
+import { type Html, html } from "./html.ts";
+import { niceStep } from "./nice_step.ts";
+
+// Lengths are in the units of the chart's view box, which are pixels on a phone.
+const WIDTH = 320;
+const HEIGHT = 160;
+const PLOT = { right: 300, top: 10, bottom: 136 };
+const CHARACTER_WIDTH = 7;
+const LINE_HEIGHT = 13;
+const STEPS_MAX = 5;
+
+const ROUND_LABEL = "round";
+
+/** Renders the last round's values, and their curves. Rounds with missing reports are shaded. */
+export function observationCharts(sketch: CurveSketch, notes: readonly string[] = []): Html {
+  const { last, names, markedCount } = sketch;
+  if (last === undefined) return html`<p class="hint">No round has been observed.</p>`;
+  const { round, timeMs, robotsUp, missingReports } = last;
+  const including =
+    missingReports > 0 ? `, including ${formatThousands(missingReports)} in this one` : "";
+  return html`<p class="hint">
+      Observed in round ${formatThousands(round)}, at ${formatDuration(timeMs)}, with
+      ${pluralize(robotsUp, "robot")} up.
+      ${sketch.stretches[0]!.firstRound > 0 && "Redis no longer has the first rounds; the report will show them."}
+      ${names.size === 0 && "The observer has returned no numbers."}
+      ${markedCount > 0 && html`<mark>Reports were missing in ${pluralize(markedCount, "shaded round")}${including}.</mark>`}
+    </p>
+    <div class="curves">${[...names].map((name) => chart(sketch, name))}</div>
+    ${notes.map((note) => html`<p>Note: ${note}</p>`)}`;
+}
+
+function chart(sketch: CurveSketch, name: string): Html {
+  const { right, top, bottom } = PLOT;
+  const { stretches } = sketch;
+  const last = sketch.last!;
+  const values = sketch.keptValues(name);
+  const axis = fittedAxis(name, values, { stepsMax: STEPS_MAX });
+  const left =
+    12 +
+    CHARACTER_WIDTH * Math.max(ROUND_LABEL.length, ...axis.ticks.map(([, text]) => text.length));
+  const { firstRound } = stretches[0]!;
+  const rounds = Math.max(1, last.round - firstRound);
+  const xOf = (round: number): number =>
+    tenths(left + ((round - firstRound) / rounds) * (right - left));
+  const yOf = (value: number): number =>
+    tenths(bottom - axisFraction(axis, value) * (bottom - top));
+
+  let labeledY = Infinity;
+  const rows = (values.length > 0 ? axis.ticks : []).map(([value, text]) => {
+    const y = yOf(value);
+    if (labeledY - y < LINE_HEIGHT) return undefined;
+    labeledY = y;
+    return html`<path class="grid" d="M${left} ${y}H${right}" /><text
+        x="${left - 6}"
+        y="${y}"
+        dy="4"
+        text-anchor="end"
+        >${text}</text
+      >`;
+  });
+  const step = niceStep(Math.max(1, rounds / STEPS_MAX));
+  const columns: Html[] = [];
+  for (let round = Math.ceil(firstRound / step) * step; round <= last.round; round += step)
+    columns.push(
+      html`<text x="${xOf(round)}" y="${HEIGHT - 5}" text-anchor="middle"
+        >${formatThousands(round)}</text
+      >`,
+    );
+
+  // A band reaches halfway to the adjacent rows, so that consecutive marked rounds form one area.
+  const bands = stretches.map((stretch, i) => {
+    if (!stretch.hasMissingReports) return "";
+    const from = xOf((stretch.firstRound + (stretches[i - 1]?.lastRound ?? firstRound)) / 2);
+    const to = xOf((stretch.lastRound + (stretches[i + 1]?.firstRound ?? last.round)) / 2);
+    return `M${from} ${top}H${Math.max(to, from + 2)}V${bottom}H${from}z`;
+  });
+  // Rounds without a value leave a gap, and a value between two gaps is drawn as a dot.
+  const line = stretches.map(({ extremes }, i) => {
+    const points = extremes.get(name)?.map(([round, value]) => `${xOf(round)} ${yOf(value)}`);
+    if (points === undefined) return "";
+    return `${stretches[i - 1]?.extremes.has(name) ? "" : `M${points[0]}`}L${points.join("L")}`;
+  });
+  const value = last.values[name];
+  const range =
+    values.length > 0 ? `between ${extent(values).map(formatObserved).join(" and ")}` : "no value";
+  return html`<figure>
+    <figcaption>
+      ${name} <strong>${value === undefined ? "no value" : formatObserved(value)}</strong>
+      ${axis.type === "log" && html`<span class="hint">log scale</span>`}
+    </figcaption>
+    <svg
+      class="chart"
+      viewBox="0 0 ${WIDTH} ${HEIGHT}"
+      role="img"
+      aria-label="${name} by round: ${range}"
+    >
+      <path class="marked" d="${bands}" />
+      ${rows} ${columns}
+      <text x="0" y="${HEIGHT - 5}">${ROUND_LABEL}</text>
+      <path class="trend" d="${line}" />
+      ${value !== undefined && html`<circle cx="${xOf(last.round)}" cy="${yOf(value)}" r="3" />`}
+    </svg>
+  </figure>`;
+}
+
+function tenths(length: number): number {
+  return Math.round(10 * length) / 10;
+}
