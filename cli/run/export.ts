@@ -14,7 +14,7 @@ const BLOCK_BYTES = 512;
 export function exportCommand(): Command {
   return commandOnRun(
     "export",
-    "Write the secret, the report and run.json of a finished run to stdout, as a tar archive. The run must have been started with --keep-results.",
+    "Write the secret or the curve, the report and run.json of a finished run to stdout, as a tar archive. The run must have been started with --keep-results.",
   )
     .addHelpText(
       "after",

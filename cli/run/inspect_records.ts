@@ -16,6 +16,7 @@ import type { StreamEntry } from "../../robots/transport/stream_entry.ts";
 import { textOrHex } from "../../ui/terminal/printable.ts";
 import { eventOf } from "../../robots/redis/event_stream.ts";
 import { entryTimeMs } from "../../robots/redis/redis_clock.ts";
+import { observedUpdateOf } from "../../lib/gossip/observed_event.ts";
 
 type SecretCodec = ReplicaCodec<SecretSummary, SecretUpdate>;
 
@@ -112,13 +113,16 @@ function withoutWords(message: PlainMessage): PlainMessage {
 }
 
 /** Converts an event to a JSON-compatible object, omitting fields that are zero or empty. */
-function plainEvent({ violation, knownWords, learned, passages, ...rest }: HearsayEvent) {
+function plainEvent(event: HearsayEvent) {
+  const { violation, knownWords, learned, passages, observation: _, ...rest } = event;
+  const observation = observedUpdateOf(event);
   const set = Object.entries(rest).filter(([, value]) =>
     Array.isArray(value) ? value.length > 0 : Boolean(value),
   );
   return {
     ...(Object.fromEntries(set) as typeof rest),
     ...(knownWords && { knownWords: { robot: knownWords.robot, count: knownWords.count ?? 0 } }),
+    ...(observation && { observation }),
     ...(learned && { learned: indexesOf(learned) }),
     ...(passages?.[0] && {
       passages: passages.map(({ words, ...passage }) => ({

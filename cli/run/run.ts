@@ -41,7 +41,7 @@ import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { outlastOutage } from "../../robots/redis/errors.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
-import { DEFAULT_PROTOCOL, formatProtocol } from "../../robots/protocols/choice.ts";
+import { DEFAULT_PROTOCOL, formatProtocol, hasWinner } from "../../robots/protocols/choice.ts";
 import {
   hasDemonstrationFaults,
   planRun,
@@ -123,10 +123,7 @@ export function runCommand(): Command {
     .addOption(healthBindOption())
     .optionsGroup("Output:")
     .option("--out <file>", "also write the reconstructed secret to this file")
-    .option(
-      "--keep-results",
-      "keep the secret and the report in Redis for a day, for 'hearsay export'",
-    )
+    .option("--keep-results", "keep the result files in Redis for a day, for 'hearsay export'")
     .addOption(runsDirOption())
     .addOption(jsonOption())
     .option("--no-live", "print plain log lines instead of a live display")
@@ -141,6 +138,7 @@ Examples:
   hearsay run --robots 20 --loss 0.3 --kill-every 200ms
   hearsay run --secret-file picture.png --chunk-bytes 4096 --out copy.png
   hearsay run --robots 10000 --wait-for-all
+  hearsay run --protocol push-sum --watch
 
 Coordinate robots that other machines host:
   hearsay run --redis redis://10.0.0.5 --hosted 0
@@ -153,9 +151,9 @@ Ctrl-C ends a run. After SIGTERM or a crash, the robots of a run with --run and
 
 The variable HEARSAY_SOME_NAME sets --some-name, except for --watch, --control,
 --bind and --health-bind.
-Exit codes: 0 one robot wrote the correct secret, or you ended a run with
---control; 1 failure; 2 unusable arguments or input; 130 interrupted;
-143 terminated.`,
+Exit codes: 0 one robot wrote the correct secret, an observed run was measured
+to its end, or you ended a run with --control; 1 failure; 2 unusable arguments
+or input; 130 interrupted; 143 terminated.`,
     )
     .hook("preAction", readSwitchVariables)
     .action(perform);
@@ -192,9 +190,15 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const listen = pageAddress(flags, command);
   const { again = false, json = false, live } = flags;
   const given = pickSettings(flags, "real");
-  const defaults = flags.control && { quietMs: DAY_MS, timeoutMs: DAY_MS };
+  const launch = { ...flags, ...(await discoverMachines(flags)) };
+  const plan = planRun({ ...(flags.control && { timeoutMs: DAY_MS }), ...given }, launch);
+  if (!hasWinner(plan) && (flags.showSecret || flags.out !== undefined))
+    throwUsageError(
+      `cannot use ${flags.showSecret ? "--show-secret" : "--out"} with the protocol ${plan.protocol.name}: a run with an observer has no secret and no winner`,
+    );
   const options: RunOptions = {
-    ...planRun({ ...defaults, ...given }, { ...flags, ...(await discoverMachines(flags)) }),
+    ...plan,
+    ...(flags.control && hasWinner(plan) && { quietMs: given.quietMs ?? DAY_MS }),
     given,
     control: flags.control === true,
     startsPaused: flags.control,

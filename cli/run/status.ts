@@ -22,11 +22,14 @@ import { type Cell, type Column, styled, table } from "../../ui/terminal/table.t
 import type { RunName } from "../../robots/redis/keys.ts";
 import { commandOnRun, type RunFlags, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
-import type { TextStyle } from "../../ui/terminal/line.ts";
-import type { Output } from "../../ui/terminal/terminal.ts";
-import { printText, printNotice } from "../../ui/terminal/wrap.ts";
+import { renderLine, type TextStyle } from "../../ui/terminal/line.ts";
+import { glyphsOf, hasColor, type Output } from "../../ui/terminal/terminal.ts";
+import { columnsOf, printText, printNotice } from "../../ui/terminal/wrap.ts";
 import { formatProtocol } from "../../robots/protocols/choice.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
+import { describeRound } from "../../coordinator/terminal/footer.ts";
+import { observationLines } from "../../ui/terminal/observation_lines.ts";
+import type { RunObservation } from "../../lib/gossip/observation.ts";
 
 interface Flags extends RunFlags {
   readonly json?: boolean;
@@ -67,7 +70,8 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
  */
 const LATE_THRESHOLD_MS = 2000;
 
-const columnsOf = (unit: string): readonly Column[] => [
+/** @param unit The term for a piece of the secret, if the run has one. */
+const tableColumns = (unit: string | undefined): readonly Column[] => [
   { title: "robot" },
   { title: "host" },
   { title: "pid", right: true },
@@ -75,7 +79,7 @@ const columnsOf = (unit: string): readonly Column[] => [
   { title: "state" },
   { title: "lease holder", isOptional: true },
   { title: "backlog", right: true, isOptional: true },
-  { title: `${unit}s`, right: true },
+  ...(unit ? [{ title: `${unit}s`, right: true }] : []),
   { title: "last tick", right: true },
 ];
 
@@ -92,8 +96,11 @@ const STATE_STYLES: Readonly<Record<RobotStatus["state"], TextStyle>> = {
 /** Formats a run's status as lines of text. Uses color if `stream` is a terminal. */
 function describeStatus(status: RunStatus, stream: Output): string[] {
   const ended = hasEnded(status.state);
-  const unit = pieceName(status.config ?? {});
-  const rows = status.processes.map((robot) => row(robot, ended || robot.state === "crashed"));
+  const { config, observation } = status;
+  const unit = observation ? undefined : pieceName(config);
+  const rows = status.processes.map((robot) =>
+    row(robot, ended || robot.state === "crashed", unit !== undefined),
+  );
   return [
     `run         ${styled("bold", status.run, stream)}, ${printable(stateText(status))}`,
     ...status.lostAttempts
@@ -106,13 +113,31 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
     ...(status.needsCoordinator ? [`coordinator ${coordinatorText(status, stream)}`] : []),
     ...[
       `config      ${configText(status)}`,
-      `progress    ${progressPercent(status.knownFraction)} of ${unit}s known`,
-      `winner      ${winnerText(status)}`,
+      ...(observation
+        ? [`progress    ${describeRound(config, observation.curve.at(-1))}`]
+        : [
+            `progress    ${progressPercent(status.knownFraction)} of ${unit}s known`,
+            `winner      ${winnerText(status)}`,
+          ]),
       `faults      ${status.faults.length > 0 ? status.faults.join("; ") : "none"}`,
       `quarantine  ${pluralize(status.quarantined, "message")}`,
     ].map(printable),
     "",
-    ...table(columnsOf(unit), rows, stream),
+    ...(observation?.curve.length ? describeObservation(observation, stream) : []),
+    ...table(tableColumns(unit), rows, stream),
+  ];
+}
+
+function describeObservation(observation: RunObservation, stream: Output): string[] {
+  const { env } = process;
+  const lines = observationLines(observation, {
+    glyphs: glyphsOf(env),
+    columns: columnsOf(stream),
+  });
+  return [
+    ...lines.map((line) => renderLine(line, hasColor(stream, env))),
+    ...observation.notes.map((note) => `note: ${printable(note)}`),
+    "",
   ];
 }
 
@@ -121,12 +146,19 @@ function coordinatorText({ coordinator }: RunStatus, stream: Output): string {
   return styled("red", "absent or not responding; repeat its command to attach a new one", stream);
 }
 
-function warningsOf({ run, state, coordinator, unattended, obstacle }: RunStatus): string[] {
+function warningsOf({
+  run,
+  state,
+  coordinator,
+  unattended,
+  obstacle,
+  observation,
+}: RunStatus): string[] {
   // No robot can start until the coordinator has stored the shares, so more hosts would not help.
   if (state === "dealing") {
     if (coordinator !== null) return [];
     return [
-      `the run cannot start without its coordinator: repeat its command, or end the run with \`${ownCommand()} stop ${run}\`, which also erases a hidden secret`,
+      `the run cannot start without its coordinator: repeat its command, or end the run with \`${ownCommand()} stop ${run}\`${observation ? "" : ", which also erases a hidden secret"}`,
     ];
   }
   if (obstacle !== null) return [obstacle];
@@ -137,9 +169,11 @@ function warningsOf({ run, state, coordinator, unattended, obstacle }: RunStatus
   ];
 }
 
-function row(robot: RobotStatus, ended: boolean): Cell[] {
+function row(robot: RobotStatus, ended: boolean, hasWords: boolean): Cell[] {
   const { known, total, tickAgeMs, backlog, holder } = robot;
   const progress = known === null ? "-" : `${formatThousands(known)} of ${formatThousands(total!)}`;
+  const words: Cell =
+    known !== null && known === total ? { text: progress, style: "green" } : progress;
   return [
     robot.dealt ? robot.robot : `${robot.robot} (joined)`,
     robot.host ?? "-",
@@ -148,7 +182,7 @@ function row(robot: RobotStatus, ended: boolean): Cell[] {
     { text: robot.state, style: STATE_STYLES[robot.state] },
     holder === null && !ended ? { text: "none", style: "red" } : (holder ?? "-"),
     formatThousands(backlog),
-    known !== null && known === total ? { text: progress, style: "green" } : progress,
+    ...(hasWords ? [words] : []),
     tickAge(tickAgeMs, ended),
   ];
 }
@@ -159,9 +193,9 @@ function tickAge(ageMs: number | null, ended: boolean): Cell {
   return ageMs > LATE_THRESHOLD_MS && !ended ? { text, style: "red" } : text;
 }
 
-function stateText({ state, isPaused, startedAtMs, ending }: RunStatus): string {
+function stateText({ state, isPaused, startedAtMs, ending, observation }: RunStatus): string {
   if (state === "lost") return "lost (Redis restarted, failed over or lost data)";
-  if (state === "dealing") return "distributing shares";
+  if (state === "dealing") return observation ? "being set up" : "distributing shares";
   if (isPaused) return "paused until you press Start on its page";
   if (state === "running" && startedAtMs === null) return "waiting for its robots to load";
   const since =
@@ -184,16 +218,27 @@ function stateText({ state, isPaused, startedAtMs, ending }: RunStatus): string 
   }
 }
 
-function configText({ config, robotsStarted, survivors, robotsComplete }: RunStatus): string {
+function configText({
+  config,
+  robotsStarted,
+  survivors,
+  robotsComplete,
+  observation,
+}: RunStatus): string {
   const { secret, protocol, topology } = config;
-  const surviving = survivors < config.robots ? `${pluralize(survivors, "survivor")}, ` : "";
+  const counts = [
+    `${formatThousands(robotsStarted)} started`,
+    ...(survivors < config.robots ? [pluralize(survivors, "survivor")] : []),
+    ...(observation ? [] : [`${formatThousands(robotsComplete)} complete`]),
+  ];
+  const shares = `${pluralize(secret.wordCount, pieceName(config))} (${pluralize(secret.bytes, "byte")}), each given to ${pluralize(config.copies, "robot")}`;
   return [
-    `${pluralize(config.robots, "robot")} (${formatThousands(robotsStarted)} started, ${surviving}${formatThousands(robotsComplete)} complete)`,
-    `${pluralize(secret.wordCount, pieceName(config))} (${pluralize(secret.bytes, "byte")}), each given to ${pluralize(config.copies, "robot")}`,
+    `${pluralize(config.robots, "robot")} (${counts.join(", ")})`,
+    ...(observation ? [] : [shares]),
     ...(config.sources ? [`sources ${config.sources}`] : []),
     `protocol ${formatProtocol(protocol)} every ${formatDuration(config.gossipMs)} (${config.ticks})`,
     ...(topology ? [`topology ${formatTopology(topology)}`] : []),
-    `quiet ${formatDuration(config.quietMs)}`,
+    ...(observation ? [] : [`quiet ${formatDuration(config.quietMs)}`]),
     config.idleTimeoutMs === undefined
       ? `timeout ${formatDuration(config.timeoutMs)}`
       : `timeout ${formatDuration(config.idleTimeoutMs)} without progress`,

@@ -32,6 +32,7 @@ import { scanEntries } from "../../robots/redis/scan_stream.ts";
 import { knownFraction } from "../../coordinator/terminal/footer.ts";
 import { endingOf } from "../../coordinator/results/run_result.ts";
 import type { RunEnding } from "../../lib/gossip/result.ts";
+import type { RunObservation } from "../../lib/gossip/observation.ts";
 
 /** Status of one robot, or of a group that shares a process. Unknown or missing values are `null`. */
 export interface RobotStatus {
@@ -68,6 +69,8 @@ export interface RunStatus {
   readonly config: RunConfig;
   /** Null until the run has ended. */
   readonly ending: RunEnding | null;
+  /** Present if the run has no winner. The curve has the rounds whose events Redis has retained. */
+  readonly observation?: RunObservation;
   /** Holder of the coordinator's lease, or `null` if the coordinator has exited or is frozen. */
   readonly coordinator: string | null;
   /** Whether the run is active, or no coordinator has reported its outcome yet. */
@@ -129,6 +132,9 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     config,
     lostAttempts: description.lostAttempts ?? [],
     ending: description.end ? endingOf(description.end, replay.tally) : null,
+    ...(!replay.tally.hasWinner && {
+      observation: replay.tally.observation(startedAtMs, config.gossipMs),
+    }),
     coordinator,
     needsCoordinator: needsCoordinator(description),
     startErrors: [...replay.tally.startErrors.values()],

@@ -6,7 +6,13 @@
 import { isDeepStrictEqual } from "node:util";
 import { formatList } from "../../lib/format.ts";
 import type { RobotId } from "../../lib/ids.ts";
-import { type FaultPlan, isPartitionRule, NO_FAULTS, robotsInPlan } from "../../lib/faults/plan.ts";
+import {
+  type FaultPlan,
+  isClaimRule,
+  isPartitionRule,
+  NO_FAULTS,
+  robotsInPlan,
+} from "../../lib/faults/plan.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { parsePlan } from "../../lib/faults/parse_plan.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -18,6 +24,7 @@ import { groupSize } from "../../robots/redis/robot_groups.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { RobotRanges } from "../../lib/robot_list.ts";
 import { RunCrashes } from "../../robots/redis/run_crashes.ts";
+import { hasWinner } from "../../robots/protocols/choice.ts";
 
 const NAMES_MAX = 20;
 
@@ -42,6 +49,12 @@ export async function changeFaults(
   }
   const changed = withPermanentCrashes(change(current), description.config);
   const plan = checkPlan(changed, "cannot use this fault plan");
+  const claimRule = !hasWinner(description.config) && plan.rules.find(isClaimRule);
+  if (claimRule)
+    throw new UserError(
+      `cannot use the fault ${claimRule.kind}: a run with an observer has no secret and no winner`,
+      2,
+    );
   await checkRobots(store, robotsInPlan(plan), "cannot use this fault plan");
   for (const heartbeat of await store.redis.hvals(store.keys.hosts)) {
     const { name, canPause = true } = JSON.parse(heartbeat) as RegisteredHost;
@@ -52,12 +65,16 @@ export async function changeFaults(
 }
 
 /** @throws UserError (exit code 2) if the plan has a `crash-stop` rule that the run did not start with. */
-function withPermanentCrashes(plan: FaultPlan, { crashPlan = NO_FAULTS }: RunConfig): FaultPlan {
+function withPermanentCrashes(plan: FaultPlan, config: RunConfig): FaultPlan {
+  const { crashPlan = NO_FAULTS } = config;
   const given = plan.rules.filter(({ kind }) => kind === "crash-stop");
   if (given.length === 0) return { ...plan, rules: [...plan.rules, ...crashPlan.rules] };
   if (isDeepStrictEqual(given, crashPlan.rules)) return plan;
+  const reason = hasWinner(config)
+    ? "the words have already been dealt to its survivors"
+    : "its survivors were chosen at the start";
   throw new UserError(
-    "cannot add or change a crash-stop rule during a run: the words have already been dealt to its survivors; start a new run with --crash or --faults",
+    `cannot add or change a crash-stop rule during a run: ${reason}; start a new run with --crash or --faults`,
     2,
   );
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { html } from "../../ui/web/html.ts";
+import { type Html, html } from "../../ui/web/html.ts";
 import type { PageServer } from "../../ui/web/http_server.ts";
 import { loadPageScript } from "../../ui/web/page_script.ts";
 import { renderDocument } from "../../ui/web/page.ts";
@@ -46,31 +46,36 @@ main { --secret-height: 150; }
 #inboxes li { min-width: 3.25rem; padding: 0.125rem 0.5rem; background: var(--panel); border-radius: 6px; }
 #winner-key { margin: 0.5rem 0; }`;
 
-const REDIS = html`<section id="redis" aria-labelledby="redis-title" hidden>
-  <h2 id="redis-title">In Redis now</h2>
-  <div>
+const WINNER_KEY = html`<div>
+  <h3>Winner key</h3>
+  <p class="hint">The first robot to set this key with SETNX wins.</p>
+  <pre id="winner-key"></pre>
+</div>`;
+
+const OBSERVATION = html`<section id="observation" aria-label="Observed values"></section>`;
+
+const redisElements = (hasWinner: boolean): Html =>
+  html`<section id="redis" aria-labelledby="redis-title" hidden>
+    <h2 id="redis-title">In Redis now</h2>
     <div>
-      <h3>Inboxes</h3>
-      <p class="hint" id="inbox-total"></p>
-      <ul id="inboxes"></ul>
+      <div>
+        <h3>Inboxes</h3>
+        <p class="hint" id="inbox-total"></p>
+        <ul id="inboxes"></ul>
+      </div>
+      ${hasWinner && WINNER_KEY}
+      <div>
+        <h3>Tick jobs</h3>
+        <p class="hint" id="tick-total"></p>
+        <div class="wide" tabindex="0"><table id="tick-queues"></table></div>
+      </div>
+      <div>
+        <h3>Restart jobs</h3>
+        <p class="hint" id="restart-total"></p>
+        <div class="wide" tabindex="0"><table id="restart-jobs"></table></div>
+      </div>
     </div>
-    <div>
-      <h3>Winner key</h3>
-      <p class="hint">The first robot to set this key with SETNX wins.</p>
-      <pre id="winner-key"></pre>
-    </div>
-    <div>
-      <h3>Tick jobs</h3>
-      <p class="hint" id="tick-total"></p>
-      <div class="wide" tabindex="0"><table id="tick-queues"></table></div>
-    </div>
-    <div>
-      <h3>Restart jobs</h3>
-      <p class="hint" id="restart-total"></p>
-      <div class="wide" tabindex="0"><table id="restart-jobs"></table></div>
-    </div>
-  </div>
-</section>`;
+  </section>`;
 
 const START = html`<button type="button" id="start">Start</button>
   <span>The robots are paused. Set a partition or other faults first, if you like.</span>`;
@@ -94,28 +99,36 @@ const NO_WINNER_HINT = html`<p class="hint">
 /** Starts the server. @throws UserError if the port is unavailable. */
 export async function serveRun(options: LivePageOptions): Promise<PageServer> {
   const { live } = options;
-  const page = await livePage(options);
+  const script = await loadPageScript(new URL("../../ui/web/client/live.ts", import.meta.url));
+  // A later run with the same name may be of the other kind.
+  const page = (): string => livePage(options, script);
   const metrics = (): string => metricsText(live.tally, live.ending !== undefined);
   return serveLive({ ...options, page, metrics });
 }
 
-async function livePage({
-  shows,
-  execute,
-  hasSessionControls = false,
-  canWin = true,
-}: LivePageOptions): Promise<string> {
+function livePage(
+  {
+    live: {
+      tally: { hasWinner },
+    },
+    shows,
+    execute,
+    hasSessionControls = false,
+    canWin = true,
+  }: LivePageOptions,
+  script: string,
+): string {
   const hasControls = execute !== undefined;
   // The status varies in length. Below the buttons, it cannot move them while they are being used.
   const controls = html`<aside aria-label="Controls">
     ${controlElements()} ${hasSessionControls && SESSION_CONTROLS}
-    ${hasSessionControls && !canWin && NO_WINNER_HINT} ${STATUS}
+    ${hasSessionControls && hasWinner && !canWin && NO_WINNER_HINT} ${STATUS}
   </aside>`;
   return renderDocument({
     kind: "run",
     title: "Live run",
     style: STYLE,
-    script: await loadPageScript(new URL("../../ui/web/client/live.ts", import.meta.url)),
+    script,
     main: html`<main class="${hasControls ? "beside" : ""}">
       <header>
         <h1 id="title">Live run</h1>
@@ -123,9 +136,10 @@ async function livePage({
         ${!hasControls && STATUS}
         <div id="pause" hidden>${hasControls ? START : PAUSED}</div>
         <div id="warnings" class="failed" role="status"></div>
-        ${SECRET}
+        ${hasWinner ? SECRET : OBSERVATION}
       </header>
-      ${playerElements(shows)} ${hasControls && controls} ${REDIS} ${MESSAGES}
+      ${playerElements(hasWinner ? shows : { ...shows, gossip: undefined, observed: true })}
+      ${hasControls && controls} ${redisElements(hasWinner)} ${MESSAGES}
     </main>`,
     allowed: { "connect-src": "'self'" },
   });

@@ -16,6 +16,7 @@ import type { PageSecret } from "../../ui/web/client/panel_data.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
 import { formatDuration } from "../../lib/format.ts";
 import { describeDieOut, type DieOut } from "../../lib/gossip/measurements.ts";
+import { observationCharts } from "../../ui/web/observation_charts.ts";
 
 /**
  * How long events are buffered so that late arrivals can be put in order. Robots report five times
@@ -24,6 +25,9 @@ import { describeDieOut, type DieOut } from "../../lib/gossip/measurements.ts";
 const REORDER_WINDOW_MS = 500;
 
 const FLUSH_MS = 100;
+
+/** Shortest time between two updates of the observer's charts, which are sent whole. */
+const CHARTS_MS = 500;
 
 /**
  * The page warns about stale data after this long without events. Normally, several events arrive
@@ -34,8 +38,8 @@ const STALE_AFTER_MS = 5000;
 export interface LiveRunOptions extends EventRecordingOptions {
   readonly feed: LiveFeed;
   readonly title: string;
-  /** The secret that the page shows filling in. A mesh has none. */
-  readonly secret?: PageSecret;
+  /** The secret that the page shows filling in. A mesh or an observed run has none. */
+  readonly secret?: PageSecret | undefined;
   /** Whether the robots are waiting for the Start button. @default false */
   readonly isPaused?: boolean;
   /** Whether time zero has yet to be set. @default false */
@@ -72,6 +76,8 @@ export class LiveRun {
   #lastEventMs = monotonicNowMs();
   #ticksPausedAtMs = -Infinity;
   #silence: Silence = "none";
+  #areChartsStale = false;
+  #chartsSentAtMs = -Infinity;
   /** Time at which the retained event history begins. */
   #historyStartMs: number;
 
@@ -98,8 +104,9 @@ export class LiveRun {
     this.#lastEventMs = monotonicNowMs();
     this.#recording.apply(event);
     this.tally.apply(event);
-    if (this.#options.secret === undefined) return;
     if (event.kind === "stuck" || event.kind === "warning") this.#publishWarnings();
+    if (event.kind === "observed") this.#areChartsStale = true;
+    if (this.#options.secret === undefined) return;
     const record = this.#knownWords.apply(event);
     if (record !== undefined) this.#options.feed.publish("words", record);
   }
@@ -152,8 +159,18 @@ export class LiveRun {
     feed.publish("warnings", warnings);
   }
 
+  #publishCharts(): void {
+    this.#areChartsStale = false;
+    this.#chartsSentAtMs = monotonicNowMs();
+    const { sketch, observed } = this.tally;
+    this.#options.feed.retain("observation", observationCharts(sketch, observed?.notes).text);
+  }
+
   #flush(untilMs: number): void {
     const { feed, startedAtMs } = this.#options;
+    const areChartsDue =
+      this.#ending !== undefined || monotonicNowMs() >= this.#chartsSentAtMs + CHARTS_MS;
+    if (this.#areChartsStale && areChartsDue) this.#publishCharts();
     if (untilMs < startedAtMs) return;
     if (feed.isFull || this.#recording.isTruncated) {
       feed.clearHistory();
@@ -198,8 +215,10 @@ export class LiveRun {
       isWaiting: this.#options.isWaiting === true,
       network,
     } satisfies LiveMetadata);
-    if (!isFresh || secret === undefined) return;
-    feed.publish("secret", secret);
+    if (!isFresh) return;
+    if (!this.tally.hasWinner) this.#publishCharts();
+    else if (secret === undefined) return;
+    else feed.publish("secret", secret);
     for (const record of this.#knownWords.latest.values()) feed.publish("words", record);
     this.#publishWarnings();
   }

@@ -5,33 +5,20 @@
  */
 import { groupSize } from "../../robots/redis/robot_groups.ts";
 import type { RunTally } from "../progress/run_tally.ts";
-import { formatMetric } from "../../lib/platform/prometheus.ts";
+import { formatMetric, samplesBy } from "../../lib/platform/prometheus.ts";
 
 /** Formats a run's counters as Prometheus metrics. @param isOver Whether the run has ended. */
 export function metricsText(tally: RunTally, isOver: boolean): string {
-  const wordCount = tally.robots.values().find(({ total }) => total > 0)?.total ?? 0;
   const reporting = tally.robots.keys().reduce((sum, slot) => sum + groupSize(slot), 0);
   return [
     upMetric(!isOver),
     formatMetric("robots", "gauge", "Robots that have reported an event.", reporting),
     formatMetric("robots_surviving", "gauge", "Robots that do not crash for good.", tally.expected),
-    formatMetric("robots_complete", "gauge", "Survivors that know every word.", tally.complete),
-    formatMetric(
-      "known_ratio",
-      "gauge",
-      "Fraction of words known across all survivors.",
-      tally.knownWords / (tally.expected * wordCount || 1),
-    ),
+    ...(tally.hasWinner ? secretMetrics(tally) : observedMetrics(tally)),
     // Use separate metrics instead of labels, because the categories overlap: a delayed message may
     // also be delivered.
     ...Object.entries({ ...tally.messages }).map(([what, count]) =>
       formatMetric(`messages_${what}_total`, "counter", `Messages that were ${what}.`, count),
-    ),
-    formatMetric(
-      "update_messages_total",
-      "counter",
-      "Messages sent that carried words.",
-      tally.payloadMessages,
     ),
     formatMetric("ticks_total", "counter", "Gossip ticks.", tally.ticks),
     formatMetric("restarts_total", "counter", "Robot restarts.", tally.restarts),
@@ -39,7 +26,7 @@ export function metricsText(tally: RunTally, isOver: boolean): string {
       "invariant_violations_total",
       "counter",
       "Invariant violations.",
-      tally.violations,
+      tally.violations + (tally.observed?.violation ? 1 : 0),
     ),
     formatMetric(
       "quarantined_messages_total",
@@ -68,4 +55,40 @@ export function hostMetricsText(groups: readonly string[], isInRun: boolean): st
 /** Formats the only metric that every process has, even before it knows of a run. */
 export function upMetric(isActive: boolean): string {
   return formatMetric("up", "gauge", "Whether the run is active.", isActive ? 1 : 0);
+}
+
+function secretMetrics(tally: RunTally): string[] {
+  const wordCount = tally.robots.values().find(({ total }) => total > 0)?.total ?? 0;
+  return [
+    formatMetric("robots_complete", "gauge", "Survivors that know every word.", tally.complete),
+    formatMetric(
+      "known_ratio",
+      "gauge",
+      "Fraction of words known across all survivors.",
+      tally.knownWords / (tally.expected * wordCount || 1),
+    ),
+    formatMetric(
+      "update_messages_total",
+      "counter",
+      "Messages sent that carried words.",
+      tally.payloadMessages,
+    ),
+  ];
+}
+
+function observedMetrics({ sketch: { last, markedCount } }: RunTally): string[] {
+  if (last === undefined) return [];
+  const { values, round, robotsUp, missingReports } = last;
+  return [
+    formatMetric(
+      "observed",
+      "gauge",
+      "The observer's latest numbers.",
+      samplesBy("name", Object.entries(values)),
+    ),
+    formatMetric("observed_round", "gauge", "The latest observed round.", round),
+    formatMetric("robots_up", "gauge", "Robots that were up in that round.", robotsUp),
+    formatMetric("missing_reports", "gauge", "Reports missing in that round.", missingReports),
+    formatMetric("marked_rounds_total", "counter", "Rounds with missing reports.", markedCount),
+  ];
 }

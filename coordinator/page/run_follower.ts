@@ -4,7 +4,7 @@
  * @module
  */
 import { resolve } from "node:path";
-import { pluralize } from "../../lib/format.ts";
+import { capitalize, pluralize } from "../../lib/format.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { pageSecret } from "../../ui/recording/word_records.ts";
 import { retryFor, sleep } from "../../lib/platform/deadline.ts";
@@ -23,6 +23,7 @@ import type { RunTally } from "../progress/run_tally.ts";
 import { LiveRun } from "./live_run.ts";
 import { RedisProbe } from "./redis_probe.ts";
 import { endingOf } from "../results/run_result.ts";
+import { hasWinner } from "../../robots/protocols/choice.ts";
 
 const READ_MS = 100;
 
@@ -92,7 +93,12 @@ export class RunFollower {
     const { config } = started;
     // The page says so if the edge list is unavailable, as in a run that ended before its upload.
     const graph = await readGraph(store, config).catch(() => undefined);
-    this.#topology = topologyMetadata(config.topology, graph, groupNames(config).length);
+    this.#topology = topologyMetadata(
+      config.topology,
+      graph,
+      groupNames(config).length,
+      config.protocol.isOverlay,
+    );
     this.#show(started, secret);
     const probe = new RedisProbe(redisUrl, store, started.config, feed, () =>
       this.#live?.onTicksPaused(),
@@ -128,7 +134,7 @@ export class RunFollower {
       startedAtMs,
       isPaused,
       isWaiting: startup === undefined,
-      secret,
+      secret: hasWinner(config) ? secret : undefined,
       metadata: (recording) =>
         buildRealRunMetadata(config, recording, config.timeoutMs, this.#topology),
     });
@@ -206,12 +212,13 @@ function describeEnd(end: RunEnd, tally: RunTally): string {
     case "won":
       return `${ending.winner} won`;
     case "measured":
-      return ending.reason;
+      return capitalize(ending.reason);
     case "died-out":
     case "timed-out":
     case "stopped":
     case "failed":
       if (end.cause === "protocol-error") return `The run ended because ${ending.reason}`;
+      if (!tally.hasWinner) return `The run ended: ${ending.reason}`;
       if (tally.winner === undefined) return "The run ended without a winner";
       return `${tally.winner} won${tally.written ? "" : " but did not write the file"}`;
     default:

@@ -65,7 +65,7 @@ export async function openRunPage({
     const description = await store.describe();
     if (description === undefined) throw new UserError(`run ${run} not found`, 2);
     const feed = new LiveFeed();
-    const emptyTally = new RunTally([]);
+    const emptyTally = new RunTally([], description.config);
     let follower: RunFollower | undefined;
     const execute = async (command: unknown): Promise<void> => {
       const { success, data } = sessionCommandSchema.safeParse(command);

@@ -13,6 +13,8 @@ import { type CrashSettings, RunCrashes } from "../../robots/redis/run_crashes.t
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { ObservedRound, RunObservation } from "../../lib/gossip/observation.ts";
 import { type ObservedUpdate, observedUpdateOf } from "../../lib/gossip/observed_event.ts";
+import { hasWinner } from "../../robots/protocols/choice.ts";
+import { CurveSketch } from "../../ui/web/curve_sketch.ts";
 
 export interface MessageCounts {
   /** Number of messages passed to a transport. */
@@ -88,6 +90,8 @@ export function warningOf({ reason, robot, host }: HearsayEvent): string {
 }
 
 export class RunTally {
+  /** Whether the run is of the kind that a robot can win. */
+  readonly hasWinner: boolean;
   readonly messages: MessageCounts = {
     sent: 0,
     delivered: 0,
@@ -134,6 +138,8 @@ export class RunTally {
   obstacle: ReportedObstacle | undefined;
   /** The observed rounds so far, in order. It lacks the first ones if Redis has trimmed their events. */
   readonly curve: ObservedRound[] = [];
+  /** The same rounds, reduced for displays that redraw them often. */
+  readonly sketch: CurveSketch = new CurveSketch();
   /** The latest observed round, with the observer's names and notes. */
   observed: ObservedUpdate | undefined;
   /** Number of robots that have reported their progress, including those that joined later. */
@@ -168,12 +174,13 @@ export class RunTally {
    */
   constructor(
     slots: readonly string[],
-    layout: GroupLayout & CrashSettings & Partial<Pick<RunConfig, "secret">> = {
+    layout: GroupLayout & CrashSettings & Partial<Pick<RunConfig, "secret" | "protocol">> = {
       robots: slots.length,
     },
   ) {
     this.#initialSlots = new Set(slots);
     this.#layout = layout;
+    this.hasWinner = hasWinner({ protocol: {}, ...layout });
     this.missing = layout.robots;
     this.crashes = new RunCrashes(layout);
     this.#timeline = new RunTimeline(layout.robots, layout.secret?.wordCount, this.crashes);
@@ -447,6 +454,8 @@ export class RunTally {
     if (update === undefined || update.row.round <= (this.observed?.row.round ?? -1)) return;
     this.observed = update;
     this.curve.push(update.row);
+    for (const name of update.names) this.sketch.names.add(name);
+    this.sketch.add(update.row);
   }
 
   #recordCrash(event: HearsayEvent): void {

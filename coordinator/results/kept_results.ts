@@ -10,6 +10,8 @@ import { KEY_TTL_MS } from "../../robots/redis/keys.ts";
 import { PieceStore, type PieceTransferOptions } from "../../robots/redis/piece_store.ts";
 import { RESULT_FILE } from "../../robots/redis/result_directory.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
+import { CURVE_FILE } from "./run_directory.ts";
+import type { RunResult } from "./run_result.ts";
 
 /** The file that is uploaded last, so that its presence shows that the others are complete. */
 const LAST_FILE = "run.json";
@@ -20,17 +22,17 @@ const REPORT_FILES = ["report.html", LAST_FILE];
 /**
  * Uploads the results of a run that has ended.
  *
- * @param secretPath Path of the verified secret, or `null` if no robot won.
  * @throws Error if a file is missing or Redis does not accept it.
  */
 export async function keepResults(
   store: RunStore,
   directory: string,
-  secretPath: string | null,
+  { copy, observation }: RunResult,
   transfer: Required<Omit<PieceTransferOptions, "isCanceled">>,
 ): Promise<void> {
   const files = new Map<string, Uint8Array>();
-  if (secretPath !== null) files.set(RESULT_FILE, await readFile(secretPath));
+  if (copy !== null) files.set(RESULT_FILE, await readFile(copy));
+  if (observation) files.set(CURVE_FILE, await readFile(join(directory, CURVE_FILE)));
   for (const name of REPORT_FILES) files.set(name, await readFile(join(directory, name)));
   await transfer.retry(async () => {
     if (await store.isReplaced()) throw new Error("another run has taken over the name");
@@ -42,7 +44,7 @@ export async function keepResults(
 
 /** Downloads the files by name. Returns `undefined` unless Redis has all that were uploaded. */
 export async function readKeptResults(store: RunStore): Promise<Map<string, Buffer> | undefined> {
-  const files = await filesOf(store).read([RESULT_FILE, ...REPORT_FILES]);
+  const files = await filesOf(store).read([RESULT_FILE, CURVE_FILE, ...REPORT_FILES]);
   return files.has(LAST_FILE) && !(await store.isReplaced()) ? files : undefined;
 }
 

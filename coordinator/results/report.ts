@@ -5,7 +5,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { describeRule } from "../../lib/faults/describe.ts";
-import { pluralize, formatThousands, formatDuration } from "../../lib/format.ts";
+import { capitalize, pluralize, formatThousands, formatDuration } from "../../lib/format.ts";
 import { familyOf, type FaultPlan } from "../../lib/faults/plan.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { describeDieOut } from "../../lib/gossip/measurements.ts";
@@ -23,10 +23,11 @@ import {
 import { simCommandOf } from "./sim_command.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunOptions } from "../options.ts";
-import { reportPage } from "../../ui/web/report_page.ts";
+import { type ReportContent, reportPage } from "../../ui/web/report_page.ts";
 import { settingArguments } from "../../robots/settings.ts";
 import { shellCommand } from "../../ui/terminal/printable.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
+import { hasWinner } from "../../robots/protocols/choice.ts";
 
 /**
  * Placeholder for `--secret-file` in the reproduction command, used if no result file was written.
@@ -66,7 +67,8 @@ export class RunReport {
     const options = this.#options;
     this.#recording ??= new EventRecording({ ...options, startedAtMs, layout: options.config });
     const secret = pageSecret(options.config.secret.wordCount, options.preview);
-    this.#words ??= new WordRecording(secret, startedAtMs, options.config);
+    if (hasWinner(options.config))
+      this.#words ??= new WordRecording(secret, startedAtMs, options.config);
     for (const event of this.#earlyEvents.splice(0)) this.onEvent(event);
   }
 
@@ -79,9 +81,9 @@ export class RunReport {
   page(result: RunResult, problems: readonly string[]): Promise<string> {
     const recording = this.#recording;
     const words = this.#words;
-    if (!recording || !words) throw new Error("cannot render the report: call start() first");
+    if (!recording) throw new Error("cannot render the report: call start() first");
     const { config, topology, names } = this.#options;
-    const { elapsedMs, measurements, overload, messages, restarts, diedOut } = result;
+    const { elapsedMs, overload, messages, restarts, diedOut } = result;
     const block = recording.take();
     // Robots gossip until they hear of the end, and the figures include what they learn meanwhile.
     const endMs = Math.max(elapsedMs, Math.ceil(recording.lastRecordS * 1000));
@@ -90,17 +92,17 @@ export class RunReport {
       config,
       recording,
       endMs,
-      topologyMetadata(topology, graph, names.length),
+      topologyMetadata(topology, graph, names.length, config.protocol.isOverlay),
     );
     const { wordCount, bytes } = config.secret;
     const size = `${pluralize(wordCount, pieceName(config))} (${pluralize(bytes, "byte")})`;
     const { messageCount, isGrouped } = recording;
-    const samplingNote = `The diagrams and paths omit some of the ${pluralize(messages.sent, "message")}, because there were too many to record.`;
+    const samplingNote = `The diagrams ${words ? "and paths " : ""}omit some of the ${pluralize(messages.sent, "message")}, because there were too many to record.`;
     return reportPage({
       kind: "runReport",
-      title: `${result.run}: ${pluralize(config.robots, "robot")}, seed ${result.seed}, ${size}`,
+      title: `${result.run}: ${pluralize(config.robots, "robot")}, seed ${result.seed}${words ? `, ${size}` : ""}`,
       isGood: problems.length === 0,
-      verdict: verdictOf(result, problems),
+      verdict: (words ? verdictOf : observedVerdictOf)(result, problems),
       remarks: [
         ...problems,
         // If the run failed because gossip died out, a problem says so.
@@ -115,7 +117,7 @@ export class RunReport {
             ]
           : []),
         ...(!isGrouped && messageCount < messages.sent ? [samplingNote] : []),
-        ...(words.isFull
+        ...(words?.isFull
           ? ["The secret and the paths omit the end of the run, because it was too long to record."]
           : []),
         ...this.#reproductionCaveats(result),
@@ -126,23 +128,17 @@ export class RunReport {
       figures: [
         ["hosts", formatThousands(result.hosts.length)],
         ["robots started", formatThousands(result.robotsStarted)],
-        ["complete at the end", formatThousands(result.robotsComplete)],
-        [
-          "converged",
-          diedOut && !measurements?.all
-            ? `no, ${diedOut.components ? "the graph was split" : "gossip died out"}`
-            : describeConvergence(result),
-        ],
+        ...(words ? convergenceFigures(result) : []),
         ["startup", formatDuration(result.startupMs)],
         ["duration", formatDuration(elapsedMs)],
         ["restarts", formatThousands(restarts)],
         ["messages lost", formatThousands(messages.lost)],
       ],
       command: this.#command(result),
-      simulation: simCommandOf(config, this.faults),
+      simulation: simCommandOf(config, this.faults, this.#options.given),
       faults: result.faults,
       metadata: { ...metadata, ...recording.nodeMetadata },
-      words: words.finish((id) => recording.indexOf(id)),
+      words: words?.finish((id) => recording.indexOf(id)),
       blocks: [block],
     });
   }
@@ -190,12 +186,31 @@ export class RunReport {
   }
 }
 
+function convergenceFigures(result: RunResult): ReportContent["figures"] {
+  const { diedOut, measurements } = result;
+  return [
+    ["complete at the end", formatThousands(result.robotsComplete)],
+    [
+      "converged",
+      diedOut && !measurements?.all
+        ? `no, ${diedOut.components ? "the graph was split" : "gossip died out"}`
+        : describeConvergence(result),
+    ],
+  ];
+}
+
+function observedVerdictOf({ ending }: RunResult, problems: readonly string[]): string {
+  if (ending.kind === "stopped") return "The run was stopped";
+  return ending.kind === "measured" && problems.length === 0
+    ? capitalize(ending.reason)
+    : "The run failed";
+}
+
 function verdictOf({ ending }: RunResult, problems: readonly string[]): string {
   switch (ending.kind) {
     case "won":
       return `${ending.winner} won${problems.length > 0 ? ", but the run failed" : ""}`;
     case "measured":
-      return ending.reason;
     case "died-out":
     case "timed-out":
     case "stopped":

@@ -1,6 +1,6 @@
 /**
  * A run's results directory, `<dir>/<run>/`, with run.json, events.jsonl, report.html and the
- * winner's secret.txt.
+ * winner's secret.txt or the observer's curve.csv.
  *
  * @module
  */
@@ -13,9 +13,12 @@ import type { HearsayEvent } from "../../lib/events.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 import { resultDirectory } from "../../robots/redis/result_directory.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
+import { curveCsv, type RunObservation } from "../../lib/gossip/observation.ts";
 
 /** File options for the event log, because the evidence of an invariant violation quotes the secret. */
 const OWNER_ONLY = { mode: 0o600 };
+
+export const CURVE_FILE = "curve.csv";
 
 export class RunDirectory {
   readonly path: string;
@@ -92,6 +95,11 @@ export class RunDirectory {
   /** Writes report.html. */
   async report(page: string): Promise<void> {
     await this.#write("report.html", page);
+  }
+
+  /** Writes curve.csv. */
+  async curve(observation: RunObservation): Promise<void> {
+    await this.#write(CURVE_FILE, curveCsv(observation));
   }
 
   async #write(name: string, text: string): Promise<void> {

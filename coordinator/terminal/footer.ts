@@ -11,6 +11,8 @@ import { type Glyphs, sparkline } from "../../ui/terminal/glyphs.ts";
 import { type TerminalLine, type TextSpan, span, wrapItems } from "../../ui/terminal/line.ts";
 import { formatRobotCount } from "../progress/progress_text.ts";
 import { plainText } from "../../ui/terminal/text.ts";
+import { hasWinner, lastObservedRound } from "../../robots/protocols/choice.ts";
+import type { ObservedRound } from "../../lib/gossip/observation.ts";
 
 const LABEL_COLUMNS = 12;
 
@@ -29,6 +31,17 @@ export function describeKnown(view: RunView): string {
   return `${progressPercent(knownFraction(view))} of ${pieceName(view.config)}s known`;
 }
 
+/** Says how far an observed run is: `round 12 of 100, 9 robots up, 1 report missing`. */
+export function describeRound(
+  { protocol }: RunView["config"],
+  last: ObservedRound | undefined,
+): string {
+  if (last === undefined) return "no round observed";
+  const { round, robotsUp, missingReports } = last;
+  const missing = missingReports > 0 ? `, ${pluralize(missingReports, "report")} missing` : "";
+  return `round ${formatThousands(round)} of ${formatThousands(lastObservedRound(protocol))}, ${pluralize(robotsUp, "robot")} up${missing}`;
+}
+
 /** Tells the user how to start a paused run, or returns `undefined` if it is not paused. */
 export function describePause({ isPaused, state, pageUrl }: RunView): string | undefined {
   if (!isPaused || state !== "running") return undefined;
@@ -44,7 +57,7 @@ export function describeNextStep({
   startedAtMs,
 }: RunView): string | undefined {
   if (state === undefined) return "waiting for Redis";
-  if (state !== "running" || startedAtMs === undefined) return undefined;
+  if (state !== "running" || startedAtMs === undefined || !hasWinner(config)) return undefined;
   if (tally.written !== undefined) return `waiting for ${tally.winner} to deliver the result`;
   if (tally.winner !== undefined) return `waiting for ${tally.winner} to write the file`;
   if (tally.complete < (config.waitForAll ? tally.crashes.survivors : 1)) return undefined;
@@ -87,6 +100,15 @@ export function convergenceLine(
   ];
 }
 
+/** Renders the progress of an observed run. */
+export function roundLine({ config, tally }: RunView): TerminalLine {
+  const { last } = tally.sketch;
+  return [
+    label("progress"),
+    span(describeRound(config, last), last?.missingReports ? "yellow" : undefined),
+  ];
+}
+
 /** Renders the message counters, omitting fault counters that are zero. */
 export function messageLines({ tally }: RunView, columns: number, glyphs: Glyphs): TerminalLine[] {
   const { sent, delivered, ...others } = tally.messages;
@@ -126,14 +148,16 @@ export function faultLines({ tally, rules }: RunView, { ellipsis, times }: Glyph
 }
 
 export function healthLines({ tally }: RunView, columns: number, glyphs: Glyphs): TerminalLine[] {
-  const { restarts, violations, quarantined } = tally;
+  const { restarts, quarantined } = tally;
+  const declared = tally.observed?.violation;
+  const violations = tally.violations + (declared ? 1 : 0);
   const items = [
     span(pluralize(restarts, "restart"), restarts > 0 ? "yellow" : "dim"),
     span(pluralize(violations, "violation"), violations > 0 ? "red" : "dim"),
     span(`${formatThousands(quarantined)} quarantined`, quarantined > 0 ? "red" : "dim"),
   ];
   if (tally.claims > 1) items.push(span(`${tally.claims} robots claimed to be the winner`, "red"));
-  const reason = tally.violationReasons.at(-1);
+  const reason = declared ?? tally.violationReasons.at(-1);
   const lines = withLabel("health", items, columns, glyphs);
   return reason === undefined ? lines : [...lines, [label(""), span(plainText(reason), "red")]];
 }

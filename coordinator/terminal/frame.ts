@@ -14,6 +14,7 @@ import {
   faultLines,
   healthLines,
   messageLines,
+  roundLine,
   type SpreadOptions,
 } from "./footer.ts";
 import { pluralize, formatDuration } from "../../lib/format.ts";
@@ -28,9 +29,10 @@ import {
 } from "../../ui/terminal/line.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 import { type RevealedWords, secretLines } from "./secret_lines.ts";
-import { robotLines, robotRows } from "./robot_rows.ts";
-import { formatProtocol, isAntiEntropy } from "../../robots/protocols/choice.ts";
+import { processLines, robotLines, robotRows } from "./robot_rows.ts";
+import { formatProtocol, hasWinner, isAntiEntropy } from "../../robots/protocols/choice.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
+import { observationLines } from "../../ui/terminal/observation_lines.ts";
 
 export interface FrameOptions extends SpreadOptions {
   /** Height of the terminal in lines. */
@@ -50,10 +52,10 @@ const TABLE_LINES_MIN = 4;
 /** Height of the table for the default ten robots. More rows use only the space that is left. */
 const TABLE_LINES_PREFERRED = 11;
 
-/** Terminal lines that the section showing the secret gets before the robot table may grow. */
-const SECRET_LINES_MIN = 3;
+/** Terminal lines that the secret or the observer's numbers get before the robot table may grow. */
+const RESULT_LINES_MIN = 3;
 
-/** Maximum height of that section, which is enough for its heading and the whole default secret. */
+/** Maximum height of the secret, which is enough for its heading and the whole default text. */
 const SECRET_LINES_MAX = 7;
 
 const NOTICE_LINES_MAX = 3;
@@ -70,12 +72,11 @@ const STATE_STYLES: Record<RunState, TextStyle> = {
 
 /** Renders the sections in a fixed order. The least important ones shrink or go first. */
 export function frame(view: RunView, options: FrameOptions): TerminalLine[] {
-  const { columns, glyphs, lines: linesMax, revealed } = options;
+  const { columns, glyphs, lines: linesMax } = options;
   const rows = robotRows(view);
-  const secret = (lines: number): TerminalLine[] =>
-    secretLines(view, revealed, { columns, lines, glyphs });
-  const secretHeight = secret(SECRET_LINES_MAX).length;
-  // The title and the knowledge line are always shown.
+  const sections = (hasWinner(view.config) ? secretSections : observedSections)(view, options);
+  const resultHeight = sections.result(sections.resultLinesMax).length;
+  // The title and the progress line are always shown.
   let free = linesMax - 2;
   /** Reserves up to `wanted` lines, and returns how many were available. */
   const reserve = (wanted: number): number => {
@@ -91,10 +92,10 @@ export function frame(view: RunView, options: FrameOptions): TerminalLine[] {
   const notices = noticeLines(view, columns);
   // Keep a line free for notices, so that the table does not move when one appears.
   const noticeLineCount = reserve(Math.max(1, notices.length));
-  let secretLineCount = reserve(Math.min(secretHeight, SECRET_LINES_MIN));
+  let resultLineCount = reserve(Math.min(resultHeight, RESULT_LINES_MIN));
   const problems = violations + quarantined > 0 || claims > 1 ? fit(allHealth) : undefined;
-  tableLines += reserve(Math.min(rows.length + 1, TABLE_LINES_PREFERRED) - tableLines);
-  secretLineCount += reserve(secretHeight - secretLineCount);
+  tableLines += reserve(Math.min(rows.length + 1, sections.tableLinesPreferred) - tableLines);
+  resultLineCount += reserve(resultHeight - resultLineCount);
   const messages = fit(messageLines(view, columns, glyphs));
   const settings = fit([settingsLine(view, columns, glyphs)]);
   const health = problems ?? fit(allHealth);
@@ -109,17 +110,46 @@ export function frame(view: RunView, options: FrameOptions): TerminalLine[] {
     titleLine(view, options),
     ...settings,
     ...notices.slice(0, noticeLineCount),
-    ...robotLines(rows, { columns, lines: tableLines, glyphs, unit: pieceName(view.config) }),
+    ...sections.table(rows, { columns, lines: tableLines, glyphs, unit: pieceName(view.config) }),
     ...gap,
-    convergenceLine(view, options),
+    sections.progress,
     ...messages,
     ...faults,
     ...health,
-    // The secret comes last, so that it stays on the screen above the summary.
-    ...secret(secretLineCount),
+    // The result comes last, so that it stays on the screen above the summary.
+    ...sections.result(resultLineCount),
   ]
     .slice(0, linesMax)
     .map((line) => clipLine(line, columns, glyphs.ellipsis));
+}
+
+/** The parts of a frame that depend on whether the run has a winner. */
+interface Sections {
+  readonly table: typeof robotLines;
+  readonly tableLinesPreferred: number;
+  readonly progress: TerminalLine;
+  readonly result: (lines: number) => TerminalLine[];
+  readonly resultLinesMax: number;
+}
+
+function secretSections(view: RunView, options: FrameOptions): Sections {
+  return {
+    table: robotLines,
+    tableLinesPreferred: TABLE_LINES_PREFERRED,
+    progress: convergenceLine(view, options),
+    result: (lines) => secretLines(view, options.revealed, { ...options, lines }),
+    resultLinesMax: SECRET_LINES_MAX,
+  };
+}
+
+function observedSections(view: RunView, options: FrameOptions): Sections {
+  return {
+    table: processLines,
+    tableLinesPreferred: TABLE_LINES_MIN,
+    progress: roundLine(view),
+    result: (lines) => observationLines(view.tally.sketch, { ...options, lines, indent: 1 }),
+    resultLinesMax: options.lines,
+  };
 }
 
 function titleLine(
@@ -145,16 +175,22 @@ function titleLine(
 /** Renders as many of the settings as fit on one line. */
 function settingsLine({ config }: RunView, columns: number, { separator }: Glyphs): TerminalLine {
   const { robots, gossipMs, copies, quietMs, protocol, topology } = config;
-  // The default protocol's full name would take half of the line.
+  // With all parameters, the default protocol or an observed one would take most of the line.
   const gossip = isAntiEntropy(protocol)
     ? `${protocol.parameters.exchange} with ${pluralize(protocol.parameters.fanout, "peer")}`
-    : formatProtocol(protocol);
+    : hasWinner(config)
+      ? formatProtocol(protocol)
+      : protocol.name;
   const parts = [
     pluralize(robots, "robot"),
     `${gossip} every ${formatDuration(gossipMs)}`,
     ...(topology ? [formatTopology(topology)] : []),
-    `quiet ${formatDuration(quietMs)}`,
-    `${copies} ${copies === 1 ? "copy" : "copies"} per ${pieceName(config)}`,
+    ...(hasWinner(config)
+      ? [
+          `quiet ${formatDuration(quietMs)}`,
+          `${copies} ${copies === 1 ? "copy" : "copies"} per ${pieceName(config)}`,
+        ]
+      : []),
   ].map((part) => span(plainText(part), "dim"));
   return [span(" "), ...wrapItems(parts, columns - 1, separator)[0]!];
 }

@@ -6,7 +6,7 @@
 import { pieceName } from "../../lib/knowledge.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
-import { describeKnown, describeNextStep, describePause } from "./footer.ts";
+import { describeKnown, describeNextStep, describePause, describeRound } from "./footer.ts";
 import {
   describeDown,
   describeObstacle,
@@ -25,6 +25,8 @@ import { printText } from "../../ui/terminal/wrap.ts";
 import { countsMemberRestarts } from "../../ui/recording/event_progress.ts";
 import { formatList, pluralize } from "../../lib/format.ts";
 import { robotName } from "../../lib/ids.ts";
+import { hasWinner } from "../../robots/protocols/choice.ts";
+import { formatObserved } from "../../lib/gossip/observation.ts";
 
 const PROGRESS_MS = 1000;
 
@@ -90,6 +92,10 @@ export class PlainView implements RunDisplay {
 function describeProgress(view: RunView): string {
   const { tally, state } = view;
   const nextStep = hasEnded(state) ? "waiting for the robots to exit" : describeNextStep(view);
+  if (!hasWinner(view.config))
+    return [describeObserved(view), describeDown(tally), describeWaiting(tally), nextStep]
+      .filter(Boolean)
+      .join("; ");
   // A count of zero is uninformative while robots start, and misleading once the file is written.
   const showsCount = tally.complete > 0 || (tally.missing === 0 && tally.written === undefined);
   const parts = [
@@ -99,6 +105,15 @@ function describeProgress(view: RunView): string {
     nextStep ?? describeKnown(view),
   ];
   return parts.filter(Boolean).join("; ");
+}
+
+function describeObserved({ config, tally }: RunView): string | undefined {
+  const { last } = tally.sketch;
+  if (last === undefined) return tally.missing > 0 ? undefined : "waiting for the first reports";
+  const values = Object.entries(last.values).map(
+    ([name, value]) => `${name} ${formatObserved(value)}`,
+  );
+  return [describeRound(config, last), values.join(", ")].filter(Boolean).join(": ");
 }
 
 /** Returns the line for an event, or `undefined` if it is routine. */

@@ -85,6 +85,33 @@ export function robotLines(rows: readonly RobotRow[], space: TableSpace): Termin
   ];
 }
 
+/** Renders the table of a run that has no winner. If not all rows fit, those that need attention stay. */
+export function processLines(rows: readonly RobotRow[], space: TableSpace): TerminalLine[] {
+  const layout = layoutOf(rows, space);
+  const { ellipsis } = space.glyphs;
+  const ranked = rows.toSorted((a, b) => urgency(b) - urgency(a) || b.restarts - a.restarts);
+  const visible = new Set(
+    rows.length < space.lines ? rows : ranked.slice(0, Math.max(0, space.lines - 2)),
+  );
+  return [
+    [span([` ${"robot".padEnd(layout.name)} `, ...processTitles(layout)].join("  "), "dim")],
+    ...rows
+      .filter((row) => visible.has(row))
+      .map((row) => [
+        nameSpan(row, layout),
+        ...processSpans(row, layout),
+        mark({ ...row, total: 0 }, space.glyphs),
+      ]),
+    ...(visible.size < rows.length
+      ? [[span(` ${ellipsis} ${rows.length - visible.size} more`, "dim")]]
+      : []),
+  ];
+}
+
+function urgency({ crashed, down, started }: RobotRow): number {
+  return crashed ? 1 : down || !started ? 2 : 0;
+}
+
 /**
  * Picks `count` rows to display: the winner first, then the robots that have made the least
  * progress, and last those that have crashed for good.
@@ -159,36 +186,48 @@ function widest(texts: readonly string[], min: number, max: number): number {
 }
 
 function titleLine(layout: Layout): TerminalLine {
-  const { name, bar: barColumns, words, inbox, host } = layout;
+  const { name, bar: barColumns, words } = layout;
   const text = [
     ` ${"robot".padEnd(name)} ${"knows".padEnd(barColumns + 5)}`,
     layout.wordsTitle.padStart(words),
-    "inbox".padStart(inbox),
-    "restarts",
-    ...(host > 0 ? ["host"] : []),
+    ...processTitles(layout),
   ].join("  ");
   return [span(text, "dim")];
+}
+
+function processTitles({ inbox, host }: Layout): string[] {
+  return ["inbox".padStart(inbox), "restarts", ...(host > 0 ? ["host"] : [])];
 }
 
 function rowLine(row: RobotRow, layout: Layout): TerminalLine {
   const { glyphs } = layout;
   const { filled, left } = bar(progress(row), layout.bar, glyphs);
   const complete = isComplete(row);
-  const name = clipText(row.name, layout.name, glyphs.ellipsis);
   const percent = `${Math.floor(progress(row) * 100)}%`.padStart(5);
   const words = `${row.known}/${row.total}`.padStart(layout.words);
-  const inbox = String(row.backlog ?? "").padStart(layout.inbox);
-  const host = clipText(row.host, layout.host - 2, glyphs.ellipsis);
   return [
-    span(` ${padText(name, layout.name)} `, row.winner ? "bold" : undefined),
+    nameSpan(row, layout),
     span(filled, complete ? "green" : "cyan"),
     span(left, "gray"),
     span(percent, complete ? "green" : undefined),
     span(`  ${words}`, "dim"),
+    ...processSpans(row, layout),
+    mark(row, glyphs),
+  ];
+}
+
+function nameSpan(row: RobotRow, layout: Layout): TextSpan {
+  const name = clipText(row.name, layout.name, layout.glyphs.ellipsis);
+  return span(` ${padText(name, layout.name)} `, row.winner ? "bold" : undefined);
+}
+
+function processSpans(row: RobotRow, layout: Layout): TextSpan[] {
+  const inbox = String(row.backlog ?? "").padStart(layout.inbox);
+  const host = clipText(row.host, layout.host - 2, layout.glyphs.ellipsis);
+  return [
     span(`  ${inbox}`, row.backlog ? undefined : "dim"),
     span(`  ${String(row.restarts).padStart(8)}`, row.restarts > 0 ? "yellow" : "dim"),
     ...(layout.host > 0 ? [span(`  ${padText(host, layout.host - 2)}`, "dim")] : []),
-    mark(row, glyphs),
   ];
 }
 

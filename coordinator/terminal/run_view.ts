@@ -66,6 +66,8 @@ export interface RunOutcome {
   readonly directory: string;
   /** Whether report.html could not be written to `directory`. @default false */
   readonly isReportMissing?: boolean;
+  /** Whether the curve.csv of an observed run could not be written. @default false */
+  readonly isCurveMissing?: boolean;
   /** Whether any robot ran on a host other than the coordinator's. */
   readonly hasRemoteRobots: boolean;
   /** Description and count of each fault that fired and is not in `result.messages`. @default none */
