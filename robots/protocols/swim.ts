@@ -1,0 +1,381 @@
+/**
+ * SWIM failure detection with suspicion (Das, Gupta and Motivala 2002, "SWIM: Scalable
+ * Weakly-consistent Infection-style Process Group Membership Protocol", sections 3, 4.1 and 4.2).
+ *
+ * In every period, a robot pings a random neighbor. Without an answer, it asks helpers to ping that
+ * neighbor too. If that also fails, it gossips a suspicion. A suspect that hears of this refutes it
+ * by raising its incarnation number. Otherwise, the suspicion times out and becomes the verdict that
+ * the suspect is dead. The timeout shrinks when other robots confirm the suspicion (Dadgar, Phillips
+ * and Currey 2018, "Lifeguard: Local Health Awareness for More Accurate Failure Detection").
+ *
+ * The defaults are Serf's LAN settings. Unlike Serf, this file does not retry a ping over TCP,
+ * exchange whole membership tables, probe in round-robin order, or slow down an unhealthy robot.
+ * Nobody joins or leaves on purpose.
+ *
+ * The observer returns these numbers, and ends the run when `detected` reaches 1. Times count from
+ * the crash, are means over the robots that are down, and are rounded to observations.
+ *
+ * - `suspicion_s`: seconds until the first robot suspects a crashed one.
+ * - `verdict_s`: seconds until all robots that are up have declared it dead.
+ * - `detected`: the fraction of those verdicts that have been reached.
+ * - `missed_probes`: the fraction of probes without an answer, among the robots that are up.
+ * - `false_suspicions`: the number of missed probes whose target was up.
+ * - `false_verdicts`: the number of robots that were declared dead without ever having been down.
+ *
+ * @module
+ */
+import type { Protocol, ProtocolRobot } from "./mod.ts";
+
+const DEFAULTS = {
+  /** Time between a robot's probes, which the paper calls the protocol period. */
+  probeMs: 1000,
+  /** Time after which an unanswered ping is repeated through helpers. */
+  timeoutMs: 500,
+  helpers: 3,
+  /** Updates travel on pings and acks, and also go to `fanout` neighbors at this interval. */
+  spreadMs: 200,
+  fanout: 3,
+  /** A robot sends each update this many times for each digit of the number of robots. */
+  retransmitMult: 4,
+  /** A confirmed suspicion lasts this many periods, times log10 of the number of robots. */
+  suspicionMult: 4,
+  /** An unconfirmed suspicion lasts this many times as long. */
+  unconfirmedMult: 6,
+  /** Time between a robot's attempts to reach a dead neighbor, which repair a healed partition. */
+  reconnectMs: 30_000,
+  rounds: 600,
+};
+
+/** About as many of Serf's updates fit in its packets of 1,400 bytes. */
+const UPDATES_PER_MESSAGE_MAX = 32;
+
+/** Within one incarnation, a higher status overrides a lower one. */
+const ALIVE = 0;
+const SUSPECT = 1;
+const DEAD = 2;
+
+type SwimParameters = typeof DEFAULTS;
+
+/** A statement by the robot `author` about the robot `id`. */
+interface Update {
+  id: number;
+  status: number;
+  incarnation: number;
+  author: number;
+}
+
+interface Probe {
+  origin: number;
+  target: number;
+  /** Distinguishes the answer to this probe from a late answer to an earlier one. */
+  sentMs: number;
+}
+
+interface Data {
+  probe: Probe | undefined;
+  updates: Update[];
+}
+
+/** A report omits the robots that were never in doubt, so it stays small in a large cluster. */
+interface Report {
+  startedMs: number;
+  probeCount: number;
+  /** The number of missed probes for each target. */
+  misses: Record<number, number>;
+  suspects: number[];
+  dead: number[];
+  /** The robots whose suspicion has ever timed out here, even if they refuted the verdict later. */
+  expired: number[];
+}
+
+const swim: Protocol<SwimParameters, Data, Report> = {
+  parameters: DEFAULTS,
+
+  validate(parameters) {
+    for (const [name, value] of Object.entries(parameters)) {
+      const min = name === "helpers" || name === "fanout" ? 0 : 1;
+      if (!Number.isInteger(value) || value < min) {
+        throw new Error(`${name} must be an integer of at least ${min}, got ${value}`);
+      }
+    }
+    const { timeoutMs, probeMs } = parameters;
+    if (timeoutMs >= probeMs) {
+      throw new Error(`timeoutMs must be less than probeMs (${probeMs}), got ${timeoutMs}`);
+    }
+  },
+
+  start(robot, parameters) {
+    const members = createMembership(robot, parameters);
+    const isProbeDue = every(robot, parameters.probeMs);
+    const isSpreadDue = every(robot, parameters.spreadMs);
+    const isReconnectDue = every(robot, parameters.reconnectMs);
+    const startedMs = robot.nowMs;
+    const misses: Report["misses"] = {};
+    let probeCount = 0;
+    let pending: Probe | undefined;
+    let hasAskedHelpers = false;
+
+    function send(to: number, name: string, probe?: Probe): void {
+      robot.send(to, name, { data: { probe, updates: members.takeUpdates(to) } });
+    }
+
+    function startProbe(): void {
+      const [target] = members.sample(1, ({ status }) => status !== DEAD);
+      if (target === undefined) return;
+      pending = { origin: robot.id, target, sentMs: robot.nowMs };
+      hasAskedHelpers = false;
+      send(target, "ping", pending);
+    }
+
+    function askHelpers(probe: Probe): void {
+      const canHelp = ({ id, status }: Update) => status === ALIVE && id !== probe.target;
+      for (const peer of members.sample(parameters.helpers, canHelp)) send(peer, "ping-req", probe);
+      hasAskedHelpers = true;
+    }
+
+    function endProbe({ target }: Probe, outcome: "answered" | "missed"): void {
+      pending = undefined;
+      probeCount += 1;
+      if (outcome === "answered") return;
+      misses[target] = (misses[target] ?? 0) + 1;
+      members.declare(target, SUSPECT);
+    }
+
+    return {
+      onTick() {
+        members.expireSuspicions();
+        // The helpers get their turn even if a late tick has passed the end of the period.
+        if (pending && !hasAskedHelpers) {
+          if (robot.nowMs - pending.sentMs >= parameters.timeoutMs) askHelpers(pending);
+        } else if (isProbeDue()) {
+          if (pending) endProbe(pending, "missed");
+          startProbe();
+        }
+        if (isSpreadDue() && members.hasUpdates()) {
+          for (const peer of robot.randomNeighbors(parameters.fanout)) {
+            if (members.hasUpdates()) send(peer, "gossip");
+          }
+        }
+        if (isReconnectDue()) {
+          for (const peer of robot.randomNeighbors(1)) {
+            if (members.get(peer).status === DEAD) send(peer, "reconnect");
+          }
+        }
+      },
+      onMessage({ from, name, data: { probe, updates } }) {
+        for (const update of updates) members.merge(update);
+        if (probe === undefined) return;
+        if (name === "ping") {
+          send(from, "ack", probe);
+        } else if (name === "ping-req") {
+          // In a sparse topology, a helper may have no link to the target.
+          if (robot.neighbors.includes(probe.target)) send(probe.target, "ping", probe);
+        } else if (probe.origin !== robot.id) {
+          send(probe.origin, "ack", probe);
+        } else if (probe.sentMs === pending?.sentMs) {
+          endProbe(probe, "answered");
+        }
+      },
+      report: () => ({ startedMs, probeCount, misses, ...members.report() }),
+    };
+  },
+
+  observe(robotCount, parameters) {
+    const measureDetection = observeDetection(robotCount);
+    const measureMistakes = observeMistakes(robotCount, parameters);
+    const { spreadMs, timeoutMs, probeMs, rounds } = parameters;
+    const intervalMsMax = Math.min(spreadMs, timeoutMs, probeMs - timeoutMs);
+    return (reports, round, timeMs) => {
+      const intervalMs = round === 0 ? 0 : timeMs / round;
+      const detection = measureDetection(reports, timeMs);
+      const mistakes = measureMistakes(reports, timeMs, intervalMs);
+      const notes = [];
+      // Only the last round may say `false`, because a robot that is down could still restart.
+      let done: boolean | undefined;
+      if (reports.size === robotCount) {
+        notes.push("no robot is down; to measure detection, use --crash, as in --crash 0.1");
+      } else if (detection.detected === 1) {
+        done = true;
+      } else if (round === rounds) {
+        done = false;
+        notes.push("verdicts may need more rounds, or may never cross a sparse or split network");
+      }
+      if (intervalMs > intervalMsMax) {
+        notes.push(`the timers fire late unless --gossip-interval is at most ${intervalMsMax}ms`);
+      }
+      return { ...detection, ...mistakes, done, note: notes.join("; ") };
+    };
+  },
+};
+
+export default swim;
+
+/** Creates one robot's view of who is alive, with the updates that it still has to pass on. */
+function createMembership(robot: ProtocolRobot<Data>, parameters: SwimParameters) {
+  // A robot without an entry is alive in incarnation 0.
+  const latest = new Map<number, Update>();
+  const suspicions = new Map<number, { sinceMs: number; accusers: Set<number> }>();
+  const outbox = new Map<number, { update: Update; sends: number }>();
+  const expired = new Set<number>();
+
+  // These formulas come from memberlist, the library that implements SWIM for Serf.
+  const { retransmitMult, suspicionMult, unconfirmedMult, probeMs } = parameters;
+  const sendsMax = retransmitMult * Math.ceil(Math.log10(robot.robotCount + 1));
+  const confirmedMs = suspicionMult * Math.max(1, Math.log10(robot.robotCount)) * probeMs;
+  const accusersMax = robot.robotCount < suspicionMult ? 1 : suspicionMult - 1;
+
+  function get(id: number): Update {
+    return latest.get(id) ?? { id, status: ALIVE, incarnation: 0, author: id };
+  }
+
+  function merge(update: Update): void {
+    const { id, status, incarnation, author } = update;
+    const known = get(id);
+    const precedence = incarnation - known.incarnation || status - known.status;
+    if (precedence < 0) return;
+    if (precedence === 0) {
+      // A repeated update is news only if it confirms a suspicion.
+      const accusers = suspicions.get(id)?.accusers;
+      if (!accusers || accusers.has(author) || accusers.size >= accusersMax) return;
+      accusers.add(author);
+    } else if (id === robot.id && status !== ALIVE) {
+      merge({ id, status: ALIVE, incarnation: incarnation + 1, author: id });
+      return;
+    } else if (status === SUSPECT) {
+      suspicions.set(id, { sinceMs: robot.nowMs, accusers: new Set([author]) });
+    } else {
+      suspicions.delete(id);
+    }
+    latest.set(id, update);
+    outbox.set(id, { update, sends: 0 });
+  }
+
+  function declare(id: number, status: number): void {
+    merge({ ...get(id), status, author: robot.id });
+  }
+
+  return {
+    get,
+    merge,
+    declare,
+    expireSuspicions(): void {
+      for (const [id, { sinceMs, accusers }] of suspicions) {
+        const doubt = accusersMax > 1 ? 1 - Math.log(accusers.size) / Math.log(accusersMax) : 0;
+        if (robot.nowMs - sinceMs < confirmedMs * (1 + doubt * (unconfirmedMult - 1))) continue;
+        expired.add(id);
+        declare(id, DEAD);
+      }
+    },
+    /** Picks random neighbors. Besides those with an entry, `accepts` may reject only one. */
+    sample(count: number, accepts: (member: Update) => boolean): number[] {
+      const candidates = robot.randomNeighbors(count + latest.size + 1);
+      return candidates.filter((id) => accepts(get(id))).slice(0, count);
+    },
+    hasUpdates: () => outbox.size > 0,
+    /** Returns the updates for one message, preferring those that were sent least often. */
+    takeUpdates(to: number): Update[] {
+      const entries = [...outbox.values()].sort((a, b) => a.sends - b.sends);
+      const updates = new Set<Update>();
+      for (const entry of entries.slice(0, UPDATES_PER_MESSAGE_MAX)) {
+        updates.add(entry.update);
+        entry.sends += 1;
+        if (entry.sends === sendsMax) outbox.delete(entry.update.id);
+      }
+      // After a restart or a partition, the recipient may have missed an accusation against itself,
+      // or this robot's refutation.
+      for (const id of [to, robot.id]) if (latest.has(id)) updates.add(get(id));
+      return [...updates];
+    },
+    report: () => ({
+      suspects: [...suspicions.keys()],
+      dead: [...latest.keys()].filter((id) => get(id).status === DEAD),
+      expired: [...expired],
+    }),
+  };
+}
+
+/** Returns a function that is true once per period, starting at a random point of the first. */
+function every(robot: ProtocolRobot<Data>, periodMs: number): () => boolean {
+  let dueMs = robot.nowMs + robot.random() * periodMs;
+  return () => {
+    if (robot.nowMs < dueMs) return false;
+    dueMs += periodMs;
+    // A robot that was paused does not make up for the periods that it missed.
+    if (dueMs <= robot.nowMs) dueMs = robot.nowMs + periodMs;
+    return true;
+  };
+}
+
+/** Measures how fast the robots that are down were detected. They are the ones without a report. */
+function observeDetection(robotCount: number) {
+  const outages = new Map<number, { sinceMs: number; suspicionS?: number; verdictS?: number }>();
+  return (reports: ReadonlyMap<number, Report>, timeMs: number) => {
+    for (let id = 1; id <= robotCount; id++) {
+      if (reports.has(id)) outages.delete(id);
+      else if (!outages.has(id)) outages.set(id, { sinceMs: timeMs });
+    }
+    const suspected = new Set<number>();
+    const verdicts = new Map<number, number>();
+    for (const { suspects, dead } of reports.values()) {
+      for (const id of suspects) suspected.add(id);
+      for (const id of dead) verdicts.set(id, (verdicts.get(id) ?? 0) + 1);
+    }
+    for (const [id, outage] of outages) {
+      const elapsedS = (timeMs - outage.sinceMs) / 1000;
+      if (suspected.has(id) || verdicts.has(id)) outage.suspicionS ??= elapsedS;
+      if (verdicts.get(id) === reports.size) outage.verdictS ??= elapsedS;
+    }
+    return {
+      suspicion_s: mean([...outages.values()].map(({ suspicionS }) => suspicionS)),
+      verdict_s: mean([...outages.values()].map(({ verdictS }) => verdictS)),
+      detected: mean([...outages.keys()].map((id) => (verdicts.get(id) ?? 0) / reports.size)),
+    };
+  };
+}
+
+/** Counts missed probes, and the accusations against robots that were up. */
+function observeMistakes(robotCount: number, { probeMs }: SwimParameters) {
+  const lastDownMs = new Map<number, number>();
+  const previousReports = new Map<number, Report>();
+  const falselyDead = new Set<number>();
+  let falseSuspicions = 0;
+  let previousMs = 0;
+  return (reports: ReadonlyMap<number, Report>, timeMs: number, intervalMs: number) => {
+    for (let id = 1; id <= robotCount; id++) {
+      const report = reports.get(id);
+      // A new start time reveals even an outage that fell between two observations.
+      if (timeMs > 0 && report?.startedMs !== previousReports.get(id)?.startedMs) {
+        previousReports.delete(id);
+        if (report) lastDownMs.set(id, report.startedMs);
+      }
+      if (!report) lastDownMs.set(id, timeMs);
+    }
+    // A probe that has failed since the previous observation was sent after this time.
+    const earliestMs = previousMs - probeMs - 2 * intervalMs;
+    let probeCount = 0;
+    let missCount = 0;
+    for (const [id, report] of reports) {
+      probeCount += report.probeCount;
+      for (const [key, count] of Object.entries(report.misses)) {
+        const target = Number(key);
+        const wasUp = (lastDownMs.get(target) ?? -Infinity) < earliestMs;
+        if (wasUp) falseSuspicions += count - (previousReports.get(id)?.misses[target] ?? 0);
+        missCount += count;
+      }
+      for (const target of report.expired) if (!lastDownMs.has(target)) falselyDead.add(target);
+      previousReports.set(id, report);
+    }
+    previousMs = timeMs;
+    return {
+      missed_probes: probeCount > 0 ? missCount / probeCount : undefined,
+      false_suspicions: falseSuspicions,
+      false_verdicts: falselyDead.size,
+    };
+  };
+}
+
+/** Returns `undefined` unless all values are known, because the early ones alone would mislead. */
+function mean(values: (number | undefined)[]): number | undefined {
+  if (values.length === 0 || values.includes(undefined)) return undefined;
+  return values.reduce((sum: number, value) => sum + value!, 0) / values.length;
+}
