@@ -1,12 +1,14 @@
 /**
- * Turns the summary of an experiment into its three charts. This module imports Observable Plot, a
+ * Turns the summary of an experiment into its charts. This module imports Observable Plot, a
  * development dependency, so only the page's bundled script and the tools may import it.
  *
  * @module
  */
+import { formatDuration } from "../../lib/format.ts";
 import {
   categoricalAxis,
   type FigureAxis,
+  fittedAxis,
   needsLogScale,
   numericAxis,
   valueAxis,
@@ -18,6 +20,7 @@ import {
   type FigurePoint,
   isSingleRuns,
 } from "./figure.ts";
+import { curveMarks, observedAxis } from "./observed.ts";
 import {
   type CombinationSummary,
   costPeriods,
@@ -25,13 +28,14 @@ import {
   explainCosts,
   type ExperimentSummary,
   type Factor,
-  formatEstimate,
+  formatMeasure,
   type MeasureName,
-  MEASURES,
+  measureOf,
   shortLevels,
 } from "./summary.ts";
 
-export type ChartName = "measurement" | "coverage" | "cost";
+/** Instead of `coverage`, an observed experiment has a curve for each name, such as `curve-error`. */
+export type ChartName = "measurement" | "coverage" | "cost" | `curve-${string}`;
 
 /** The reader's choices. Each has a default that suits the data. */
 export interface ChartView {
@@ -54,26 +58,34 @@ export function chartSvg(
 }
 
 export function chartFigure(summary: ExperimentSummary, name: ChartName, view: ChartView): Figure {
-  const chart = { measurement: measurementChart, coverage: coverageChart, cost: costChart }[name];
-  const resolved = withDefaults(summary, view);
+  const [kind, curve] = name.split("-") as [keyof typeof CHARTS, string?];
+  const resolved = withDefaults(summary, curve ? { ...view, measure: curve } : view);
   const showsCosts =
-    name === "cost" || (name === "measurement" && MEASURES[resolved.measure].kind === "cost");
-  const figure = chart(showsCosts ? withCostPeriods(summary) : summary, resolved);
+    name === "cost" ||
+    (name === "measurement" && measureOf(resolved.measure, summary).kind === "cost");
+  const figure = CHARTS[kind](showsCosts ? withCostPeriods(summary) : summary, resolved);
   const marks = figure.panels.flatMap((panel) => panel.marks);
   const notes = [
     marks.length === 0 && "No run has finished.",
     showsCosts && explainCosts(summary),
-    describeSample(summary, name),
+    describeSample(summary, kind),
+    kind !== "curve" &&
+      summary.combinations.some(
+        ({ observed, statuses }) => observed && (statuses["timed-out"] || statuses.violated),
+      ) &&
+      "The means include runs that timed out or had a violation.",
+    marks.some((mark) => mark.kind === "partial-line") &&
+      "A dashed mean omits the runs that have ended or have no value in that round.",
     marks.some(({ isPartial }) => isPartial) &&
       "A hollow point marked n/N shows a mean of only the n runs out of N that have a value.",
-    marks.some(({ kind }) => kind === "missing") &&
+    marks.some((mark) => mark.kind === "missing") &&
       "0/N means that none of the N runs has a value.",
     [figure.x, figure.y].some(({ type, ticks }) => type === "log" && ticks[0]![0] === 0) &&
       "Zero is drawn apart, at the start of the log scale.",
     marks.some(
-      ({ kind, points }) =>
-        kind === "interval" &&
-        points.some(([x, y]) => isCutOff(x, figure.x) || isCutOff(y, figure.y)),
+      (mark) =>
+        mark.kind === "interval" &&
+        mark.points.some(([x, y]) => isCutOff(x, figure.x) || isCutOff(y, figure.y)),
     ) && "Intervals are cut off at the ends of the axis.",
   ];
   const title = figure.title.replace(/^./, (letter) => letter.toUpperCase());
@@ -96,12 +108,19 @@ export function withDefaults(summary: ExperimentSummary, view: ChartView): Resol
   return {
     measure,
     factor: factor?.name ?? "",
-    cost: MEASURES[measure].kind === "reliability" ? "traffic" : "messages_per_robot",
+    cost: measureOf(measure, summary).kind === "reliability" ? "traffic" : "messages_per_robot",
     ...view,
   };
 }
 
 type ChartContent = Omit<Figure, "subtitle" | "notes">;
+
+const CHARTS = {
+  measurement: measurementChart,
+  coverage: coverageChart,
+  curve: curveChart,
+  cost: costChart,
+};
 
 /** Stands in for a factor if too few options vary. */
 const NO_FACTOR: Factor = { name: "", levels: [""] };
@@ -131,12 +150,13 @@ function withCostPeriods(summary: ExperimentSummary): ExperimentSummary {
 /** Says which runs a chart draws, or returns false if it draws all of them. */
 function describeSample(
   { combinations, measure }: ExperimentSummary,
-  name: ChartName,
+  name: keyof typeof CHARTS,
 ): string | false {
-  const countOf = ({ coverageSampleMs, estimates }: CombinationSummary): number =>
-    name === "coverage"
-      ? coverageSampleMs.length
-      : (Object.values(estimates)[0]?.sample.length ?? Infinity);
+  const countOf = ({ coverageSampleMs, observed, estimates }: CombinationSummary): number => {
+    if (name === "coverage") return coverageSampleMs!.length;
+    const [first] = name === "curve" ? Object.values(observed!.curves) : Object.values(estimates);
+    return first?.sample.length ?? Infinity;
+  };
   const sampled = combinations.find((row) => countOf(row) < row.runs - row.statuses.failed);
   if (sampled === undefined) return false;
   if (countOf(sampled) === 0) return "There are too many combinations to draw single runs.";
@@ -161,7 +181,7 @@ function measurementChart(summary: ExperimentSummary, view: ResolvedView): Chart
       ...(along.numbers && !isReal ? meanLines(means) : []),
       ...rows.flatMap((row, i): FigureMark[] => {
         const estimate = row.estimates[measure];
-        const value = color === along && estimate ? formatEstimate(estimate) : "";
+        const value = color === along && estimate ? formatMeasure(row, measure) : "";
         return [
           meanMark(row, [measure], [means[i]!], value),
           ...interval(row, measure, (y) => [xOf(row), y]),
@@ -180,12 +200,14 @@ function measurementChart(summary: ExperimentSummary, view: ResolvedView): Chart
 
 function coverageChart(summary: ExperimentSummary, view: ResolvedView): ChartContent {
   const { along, color } = assignFactors(summary, view);
-  const curves = summary.combinations.map(({ coverage }) => coverage.map(([timeMs]) => timeMs));
+  const curves = summary.combinations.map(({ coverage = [] }) =>
+    coverage.map(([timeMs]) => timeMs),
+  );
   const isLog = view.isLogX ?? needsLogScale(curves.map((times) => times.at(-1) ?? 0));
   const x = valueAxis("time (ms)", curves.flat(), isLog);
   const layout = arrange(summary, NO_FACTOR, color === NO_FACTOR ? along : color, (rows) =>
     rows.flatMap((row): FigureMark[] => {
-      const { coverage, mode, runs, statuses } = row;
+      const { coverage = [], mode, runs, statuses } = row;
       if (statuses.failed === runs)
         return [{ kind: "missing", points: [], label: formatCount(row, 0) }];
       const mean: FigureMark = {
@@ -194,7 +216,7 @@ function coverageChart(summary: ExperimentSummary, view: ResolvedView): ChartCon
         tooltip: describeCombination(row),
         legend: `mean of the ${mode} runs that did not fail`,
       };
-      return [mean, ...runLines(row, summary.targetCoverage)];
+      return [mean, ...runLines(row, summary.targetCoverage!)];
     }),
   );
   const ticks = [0, 0.25, 0.5, 0.75, 1];
@@ -219,7 +241,7 @@ function coverageLine(coverage: readonly FigurePoint[]): FigurePoint[] {
 }
 
 function runLines(
-  { coverage, coverageSampleMs, runs }: CombinationSummary,
+  { coverage = [], coverageSampleMs = [], runs }: CombinationSummary,
   targetCoverage: number,
 ): FigureMark[] {
   if (runs === 1 || coverage.length === 0) return [];
@@ -235,13 +257,59 @@ function runLines(
   });
 }
 
+function curveChart(summary: ExperimentSummary, view: ResolvedView): ChartContent {
+  const { measure } = view;
+  const { along, color } = assignFactors(summary, view);
+  const combinations = summary.combinations.filter(
+    ({ observed, statuses }) => observed!.curves[measure] ?? statuses.failed,
+  );
+  const [gossipMs = 0, ...otherIntervals] = new Set(
+    combinations.map(({ observed }) => observed!.gossipMs),
+  );
+  const isInRounds = otherIntervals.length === 0;
+  const layout = arrange(
+    { ...summary, combinations },
+    NO_FACTOR,
+    color === NO_FACTOR ? along : color,
+    (rows) =>
+      rows.flatMap((row): FigureMark[] => {
+        const curve = row.observed!.curves[measure];
+        if (!curve?.mean.length)
+          return [{ kind: "missing", points: [], label: formatCount(row, 0) }];
+        return curveMarks(
+          row,
+          curve,
+          isInRounds ? 1 : row.observed!.gossipMs,
+          describeCombination(row),
+        );
+      }),
+  );
+  const points = layout.panels.flatMap(({ marks }) => marks).flatMap((mark) => mark.points);
+  const label = isInRounds ? `time (rounds of ${formatDuration(gossipMs)})` : "time (ms)";
+  return {
+    ...layout,
+    title: `observed ${measure} over time`,
+    x: valueAxis(
+      label,
+      points.map(([time]) => time),
+      view.isLogX ?? false,
+    ),
+    y: fittedAxis(
+      measure,
+      points.map(([, value]) => value),
+      { isLog: view.isLogY },
+    ),
+  };
+}
+
 function costChart(summary: ExperimentSummary, view: ResolvedView): ChartContent {
   const { along, color } = assignFactors(summary, view);
-  const isResidue = view.measure === "residue";
-  const isReliability = MEASURES[view.measure].kind === "reliability";
+  const { kind } = measureOf(view.measure, summary);
+  const isResidue = kind === "reliability" && view.measure === "residue";
+  const isOutcome = kind === "reliability" || kind === "observed";
   const speed = view.measure.endsWith("time_ms") ? "time_ms" : "rounds";
-  const x = isReliability ? view.cost : speed;
-  const y = isReliability ? view.measure : view.cost;
+  const x = isOutcome ? view.cost : speed;
+  const y = isOutcome ? view.measure : view.cost;
   const names = shortLevels(along);
   const layout = arrange(summary, along, color, (rows) => {
     const means = rows.map(({ estimates }): FigurePoint => [
@@ -336,7 +404,7 @@ function meanMark(
   const isPartial = runs < row.runs;
   const label = [name, isPartial && formatCount(row, runs)].filter(Boolean).join(": ");
   if (runs === 0) return { kind: "missing", points, label };
-  const values = measures.map((measure) => `${measure} ${formatEstimate(row.estimates[measure]!)}`);
+  const values = measures.map((measure) => `${measure} ${formatMeasure(row, measure)}`);
   const mark = {
     points,
     label,
@@ -355,7 +423,7 @@ function interval(
 ): FigureMark[] {
   const ends = row.estimates[measure]?.interval;
   if (!ends || ends[0] === ends[1]) return [];
-  const legend = `95% ${measure === "reached_all" ? "Wilson" : "confidence"} interval`;
+  const legend = `95% ${row.estimates[measure]!.margin === null ? "Wilson" : "confidence"} interval`;
   return [{ kind: "interval", points: ends.map(pointAt), legend }];
 }
 
@@ -423,15 +491,16 @@ function measureAxis(
     .filter((mark) => mark.kind !== "interval" && !isSingleRuns(mark))
     .flatMap(valuesOf);
   const runs = marks.filter(isSingleRuns).flatMap(valuesOf);
+  const intervals = marks.filter((mark) => mark.kind === "interval").map(valuesOf);
+  const { kind, label } = measureOf(measure, summary);
+  if (kind === "observed")
+    return observedAxis(label, { means, runs, ends: intervals.flat() }, isLog);
   // The interval of two or three runs can be so wide that making room for it would flatten the rest.
   const limit = 2 * means.reduce((max, mean) => (mean > max ? mean : max), 0);
-  const ends = marks
-    .filter(({ kind }) => kind === "interval")
-    .map(valuesOf)
+  const ends = intervals
     .flatMap(([low, high]) => [Math.max(low!, high! / 10), high!])
     .map((end) => Math.min(end, limit));
   // The title has room for the explanation in parentheses, but a small panel does not.
-  const { kind, label } = MEASURES[measure];
   const text = (kind === "reliability" ? describeMeasure(measure, summary) : label).replace(
     / \((?!ms).*/,
     "",

@@ -8,9 +8,11 @@ import { chartFigure, type ChartName, chartSvg, type ChartView, withDefaults } f
 import { figureSvg } from "./figure.ts";
 import type { ExperimentSummary } from "./summary.ts";
 
-const CHARTS = ["measurement", "coverage", "cost"] as const;
-
 function start(summary: ExperimentSummary): void {
+  const charts = Array.from(
+    document.querySelectorAll("main > section"),
+    ({ id }) => id as ChartName,
+  );
   let shared: ChartView = {};
   const scales = new Map<ChartName, ChartView>();
   const viewOf = (name: ChartName): ChartView => ({ ...shared, ...scales.get(name) });
@@ -29,10 +31,10 @@ function start(summary: ExperimentSummary): void {
   const drawAll = (): void => {
     const view = withDefaults(summary, shared);
     for (const select of selects) select.value = view[select.name as "measure" | "factor" | "cost"];
-    for (const name of CHARTS) draw(name);
+    for (const name of charts) draw(name);
   };
 
-  for (const name of CHARTS) {
+  for (const name of charts) {
     find(`#${name}`).addEventListener("change", ({ target }) => {
       if (target instanceof HTMLInputElement) {
         scales.set(name, { ...scales.get(name), [target.name]: target.checked });

@@ -16,11 +16,17 @@ const LINES = {
   // The line between means is faint, so that a theory that matches them remains visible.
   connector: { strokeWidth: 1.8, strokeOpacity: 0.5 },
   theory: { strokeWidth: 1.8, strokeDasharray: "5 6" },
+  "partial-line": { strokeWidth: 1.4, strokeDasharray: "5 4" },
   interval: { strokeWidth: 1.5 },
   "run-line": { strokeWidth: 0.8, strokeOpacity: 0.3 },
 } as const;
 
-const SYMBOLS = { simulated: "circle", real: "square", overloaded: "triangle" } as const;
+const SYMBOLS = {
+  simulated: "circle",
+  real: "square",
+  overloaded: "triangle",
+  marked: "times",
+} as const;
 
 /** Colors of medium lightness, which are visible on both backgrounds. */
 const RAMP = Plot.scale({

@@ -13,14 +13,13 @@ import {
   describeMeasure,
   type ExperimentSummary,
   explainCosts,
-  formatEstimate,
-  MEASURE_NAMES,
+  formatMeasure,
+  measureNames,
   type MeasureName,
-  MEASURES,
+  measureOf,
+  statusesOf,
 } from "./summary.ts";
 import { FIGURE_STYLE } from "./theme.ts";
-
-const COSTS = MEASURE_NAMES.filter((name) => MEASURES[name].kind === "cost");
 
 const STYLE = `${FIGURE_STYLE}
 p, li { overflow-wrap: anywhere }
@@ -44,15 +43,19 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
     factors.length === 0 ? runs : `${runs}, varying ${new Intl.ListFormat("en").format(factors)}`;
   const describe = (name: MeasureName): string => describeMeasure(name, summary);
   // With a target of 99%, `rounds` and `p99_rounds` are the same measurement, so list only one.
-  const measures = [summary.measure, ...MEASURE_NAMES].filter(
+  const measures = [summary.measure, ...measureNames(summary)].filter(
     (name, i, all) => all.map(describe).indexOf(describe(name)) === i,
   );
+  const costs = measureNames(summary).filter((name) => measureOf(name, summary).kind === "cost");
   const logX = html`<label><input type="checkbox" name="isLogX" /> Log x</label>`;
   const logY = html`<label><input type="checkbox" name="isLogY" /> Log y</label>`;
   const controls = [
     select("Measurement", "measure", measures, describe),
     factors.length > 1 && select("X axis", "factor", factors, String),
   ];
+  const curves = summary.observedNames
+    ?.filter((name) => combinations.some(({ observed }) => observed!.curves[name]?.mean.length))
+    .map((name) => chartSection(`curve-${name}`, `Curve of ${name}`, [logX, logY]));
   return renderDocument({
     kind: "experiment",
     title,
@@ -75,12 +78,13 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
       }
       ${chartSection("measurement", "Measurement", [controls, logX, logY])}
       ${theoryNotes.map((note) => html`<p class="hint">${note}</p>`)}
-      ${chartSection("coverage", "Coverage", logX)}
-      ${chartSection("cost", "Cost", [select("Cost", "cost", COSTS, describe), logX, logY])}
+      ${curves ?? chartSection("coverage", "Coverage", logX)}
+      ${chartSection("cost", "Cost", [select("Cost", "cost", costs, describe), logX, logY])}
       <h2>All combinations</h2>
       <p class="hint">
-        Each value is a mean with its 95% confidence interval, which is Wilson's for a probability.
-        If only some runs have a value, their count follows it. ${explainCosts(summary)}
+        Each value is a mean with its 95% confidence
+        interval${curves ? "" : ", which is Wilson's for a probability"}. If only some runs have a
+        value, their count follows it. ${explainCosts(summary)}
       </p>
       <div class="wide" tabindex="0">
         <table>
@@ -123,17 +127,23 @@ function tableRow(
   measures: MeasureName[],
 ): Html {
   const period = costPeriods(summary).length > 1 && ` ${row.costPeriod.replace("-", " ")}`;
-  const status = Object.entries({ ...row.statuses, overloaded: row.runsOverloaded })
+  const runsMarked = row.observed?.runsMarked ?? 0;
+  const status = Object.entries({
+    ...row.statuses,
+    overloaded: row.runsOverloaded,
+    "lacked reports": runsMarked,
+  })
     .filter(([, count]) => count > 0)
     .map(([name, count]) => `${count} ${name.replace("-", " ")}`)
     .join(", ");
-  const isClean = row.statuses.converged === row.runs && row.runsOverloaded === 0;
+  const isClean =
+    row.statuses[statusesOf(summary)[0]] === row.runs && row.runsOverloaded + runsMarked === 0;
   const estimates = measures.map((name) => {
     const estimate = row.estimates[name];
     const runs = estimate?.runs ?? 0;
     return [
-      estimate && formatEstimate(estimate),
-      estimate && MEASURES[name].kind === "cost" && period,
+      estimate && formatMeasure(row, name),
+      estimate && measureOf(name, summary).kind === "cost" && period,
       runs < row.runs && html` <strong>(${runs}/${row.runs})</strong>`,
     ];
   });

@@ -4,10 +4,11 @@
  * @module
  */
 import { COST_NAMES, type CostName, COSTS } from "../../lib/gossip/measurements.ts";
+import { formatObserved } from "../../lib/gossip/observation.ts";
 import type { RunMode } from "../../robots/settings.ts";
 
 /**
- * The measurements of a run, by their column in the CSV file. Each has one of these kinds:
+ * The measurements of a run that spreads a secret, by their column in the CSV file. Their kinds are:
  *
  * - `speed` is read at the target coverage, so a run that does not converge lacks it.
  * - `cost` covers the {@linkcode CostPeriod} of the run's protocol.
@@ -15,7 +16,7 @@ import type { RunMode } from "../../robots/settings.ts";
  *   below full coverage.
  * - `milestone` is read at a fixed coverage.
  */
-export const MEASURES = {
+const MEASURES = {
   rounds: { label: "rounds", kind: "speed" },
   time_ms: { label: "time (ms)", kind: "speed" },
   ...(Object.fromEntries(
@@ -42,16 +43,30 @@ export const MEASURES = {
   p99_time_ms: { label: "time (ms) to 99% coverage", kind: "milestone" },
 } as const;
 
-export type MeasureName = keyof typeof MEASURES;
+/** A built-in measurement, or a name that an observer returns. */
+export type MeasureName = keyof typeof MEASURES | (string & {});
 
 export const MEASURE_NAMES = Object.keys(MEASURES) as MeasureName[];
+
+/** The measurements that every observed run has. An observer may reuse any other built-in name. */
+export const TOTAL_NAMES: readonly MeasureName[] = [
+  "rounds",
+  "time_ms",
+  "messages_per_robot",
+  "bytes_per_robot",
+];
 
 type SnakeCase<Name> = Name extends `${infer First}${infer Rest}`
   ? `${First extends Lowercase<First> ? "" : "_"}${Lowercase<First>}${SnakeCase<Rest>}`
   : "";
 
 /** Whether a run reached the experiment's target coverage, or else why not. A win does not count. */
-export type RowStatus = "converged" | "died-out" | "disconnected" | "timed-out" | "failed";
+const SECRET_STATUSES = ["converged", "died-out", "disconnected", "timed-out", "failed"] as const;
+
+/** Unlike a failed run, one that timed out or had a violation keeps its values. */
+const OBSERVED_STATUSES = ["measured", "timed-out", "violated", "failed"] as const;
+
+export type RowStatus = (typeof SECRET_STATUSES | typeof OBSERVED_STATUSES)[number];
 
 /**
  * The part of a run that its costs cover. A protocol that promises convergence may never stop, so it
@@ -87,13 +102,23 @@ export interface MeanEstimate {
   readonly sample: readonly (number | null)[];
 }
 
+/** The mean of the `runs` that have a value in a round. In `runsMarked` of them, reports were missing. */
+export type MeanPoint = readonly [round: number, mean: number, runs: number, runsMarked: number];
+
+/** One observed number over time. A long curve has only some of its rounds. */
+export interface CurveSummary {
+  readonly mean: readonly MeanPoint[];
+  /** The runs that the chart draws. */
+  readonly sample: readonly (readonly (readonly [round: number, value: number])[])[];
+}
+
 /** The finished runs of one combination, either simulated or real. There is at least one. */
 export interface CombinationSummary {
   /** The level of each factor, by the factor's name. */
   readonly levels: Readonly<Record<string, string>>;
   readonly mode: RunMode;
   readonly runs: number;
-  readonly statuses: Readonly<Record<RowStatus, number>>;
+  readonly statuses: Readonly<Partial<Record<RowStatus, number>> & { failed: number }>;
   /** Number of real runs in which the machine could not keep up. The means include them. */
   readonly runsOverloaded: number;
   /** Mean number of robots that do not crash for good. Absent if every run failed. */
@@ -105,11 +130,18 @@ export interface CombinationSummary {
   readonly predictions: Partial<Record<MeasureName, number>>;
   /**
    * The highest coverage reached so far, as a fraction, averaged over all runs that did not fail.
-   * It has up to 101 points in chronological order, and is 0 before the first.
+   * It has up to 101 points in chronological order, and is 0 before the first. Observed runs have none.
    */
-  readonly coverage: readonly (readonly [timeMs: number, fraction: number])[];
+  readonly coverage?: readonly (readonly [timeMs: number, fraction: number])[];
   /** For each run that the coverage chart draws, the times at which it reached 1%, 2% and so on. */
-  readonly coverageSampleMs: readonly (readonly number[])[];
+  readonly coverageSampleMs?: readonly (readonly number[])[];
+  /** Present if the protocol has an observer. */
+  readonly observed?: {
+    readonly gossipMs: number;
+    /** Number of real runs in which reports were missing in any round. */
+    readonly runsMarked: number;
+    readonly curves: Readonly<Record<string, CurveSummary>>;
+  };
 }
 
 export interface ExperimentSummary {
@@ -118,7 +150,9 @@ export interface ExperimentSummary {
   /** The settings that all combinations share, such as `1,000 robots` and `topology grid`. */
   readonly settings: readonly string[];
   /** The fraction of the survivors that must have the secret at once: 0.5, 0.9, 0.99 or 1. */
-  readonly targetCoverage: number;
+  readonly targetCoverage?: number;
+  /** Every name that an observer has returned. It replaces `targetCoverage` if the runs are observed. */
+  readonly observedNames?: readonly string[];
   /** Whether robots crash for good in any combination. */
   readonly hasPermanentCrashes: boolean;
   /** The measurement to show first. */
@@ -133,6 +167,30 @@ export interface ExperimentSummary {
   readonly theoryNotes: readonly string[];
 }
 
+/** The part of a summary that determines its measurements and statuses. */
+export type ExperimentSubject = Pick<ExperimentSummary, "observedNames">;
+
+/** Returns the measurements of an experiment, in the order of their columns. */
+export function measureNames({ observedNames }: ExperimentSubject): readonly MeasureName[] {
+  return observedNames ? [...observedNames, ...TOTAL_NAMES] : MEASURE_NAMES;
+}
+
+/** Returns the label and kind of a measurement. An observer's number is known only by its name. */
+export function measureOf(
+  name: MeasureName,
+  { observedNames }: ExperimentSubject,
+): { label: string; kind: "speed" | "cost" | "reliability" | "milestone" | "observed" } {
+  if (observedNames && !TOTAL_NAMES.includes(name)) return { label: name, kind: "observed" };
+  return MEASURES[name as keyof typeof MEASURES];
+}
+
+/** Returns the statuses that the runs of an experiment can have. The first one is success. */
+export function statusesOf({
+  observedNames,
+}: ExperimentSubject): readonly [RowStatus, ...RowStatus[]] {
+  return observedNames ? OBSERVED_STATUSES : SECRET_STATUSES;
+}
+
 /** Returns a cost's column in the CSV file, such as `bytes_per_robot` for `bytesPerRobot`. */
 export function costColumn(name: CostName): SnakeCase<CostName> {
   return name.replaceAll(/[A-Z]/g, "_$&").toLowerCase() as SnakeCase<CostName>;
@@ -141,7 +199,9 @@ export function costColumn(name: CostName): SnakeCase<CostName> {
 /** Describes a measurement for a heading: `rounds to 99% coverage`. */
 export function describeMeasure(name: MeasureName, summary: ExperimentSummary): string {
   const { targetCoverage, hasPermanentCrashes } = summary;
-  const { label, kind } = MEASURES[name];
+  const { label, kind } = measureOf(name, summary);
+  if (targetCoverage === undefined)
+    return kind === "observed" ? `final ${label}` : `${label} until the end`;
   const toTarget = targetCoverage === 1 ? "to converge" : `to ${100 * targetCoverage}% coverage`;
   if (kind === "speed") return `${label} ${toTarget}`;
   if (kind !== "cost") return hasPermanentCrashes ? label : label.replace("survivor", "robot");
@@ -160,9 +220,19 @@ export function costPeriods({ combinations }: ExperimentSummary): CostPeriod[] {
 export function explainCosts(summary: ExperimentSummary): string {
   const periods = costPeriods(summary);
   const start = `Costs are per ${summary.hasPermanentCrashes ? "survivor" : "robot"}`;
+  if (summary.observedNames) return `${start}, until the last observation.`;
   if (periods.length > 1)
     return `${start}: "total" counts until gossip stopped, and "to converge" only until the run converged.`;
   return `${start}, ${periods[0] === "total" ? "in total until gossip stopped" : "until the run converged"}.`;
+}
+
+/** Formats a combination's estimate of a measurement, which must exist. */
+export function formatMeasure(
+  { estimates, observed }: CombinationSummary,
+  name: MeasureName,
+): string {
+  const estimate = estimates[name]!;
+  return observed?.curves[name] ? formatObservedEstimate(estimate) : formatEstimate(estimate);
 }
 
 /** Formats an estimate as `9.42 ± 0.31`, or as `0.900 [0.596, 0.982]` if its interval is asymmetric. */
@@ -198,3 +268,20 @@ export function shortLevels({ levels }: Factor): readonly string[] {
 
 /** A mean that is closer than this to 1 differs from it only through floating-point arithmetic. */
 const ROUNDING_ERROR = 1e-12;
+
+/** More digits of a mean would not fit in a table. The CSV file has all of them. */
+const MEAN_DIGITS_MAX = 8;
+
+/** Formats an estimate of any sign and size: `-0.3142 ± 0.012`, `4.213e-9 ± 3.1e-10`, `0.99998 ± 1e-5`. */
+function formatObservedEstimate({ mean, margin }: MeanEstimate): string {
+  if (margin === null) return formatObserved(mean);
+  let text = formatObserved(mean);
+  // Rounding must not move the mean out of its own interval.
+  for (let digits = 5; margin > 0 && digits <= MEAN_DIGITS_MAX; digits++) {
+    if (Math.abs(Number(text.replaceAll(",", "")) - mean) <= margin / 2) break;
+    text = text.includes("e")
+      ? mean.toExponential(digits - 1).replace("+", "")
+      : mean.toLocaleString("en-US", { maximumSignificantDigits: digits });
+  }
+  return `${text} ± ${formatObserved(Number(margin.toPrecision(2)))}`;
+}

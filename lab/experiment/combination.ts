@@ -5,6 +5,7 @@
  */
 import { hasOwnSecret } from "../../coordinator/settings/resolve.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
+import { hasWinner } from "../../robots/protocols/choice.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import type { SettingValues } from "../../robots/settings.ts";
 import type { CostPeriod } from "../charts/summary.ts";
@@ -35,6 +36,7 @@ export interface Combination {
 /** Returns the settings of a combination's real runs, which must be comparable to simulated ones. */
 export function realSettings(combination: Combination): SettingValues {
   const { settings, simulation } = combination;
+  if (isObserved(combination)) return settings;
   return {
     ...(!hasOwnSecret(settings) && { words: simulation.series.base.words }),
     // Without a fault setting, a real run would have the demonstration faults.
@@ -62,6 +64,11 @@ export function checkCombination<T>(levels: Combination["levels"], check: () => 
     if (!(error instanceof UserError) || texts.length === 0) throw error;
     throw new UserError(`with ${texts.join(", ")}: ${error.message}`, error.exitCode);
   }
+}
+
+/** Checks whether an observer measures the runs. All combinations of an experiment agree on this. */
+export function isObserved({ simulation }: Combination): boolean {
+  return !hasWinner(simulation.series.base);
 }
 
 /** Checks whether a run ends at its target coverage. Otherwise, it lasts until gossip stops. */

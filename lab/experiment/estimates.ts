@@ -10,21 +10,28 @@ const CONFIDENCE = 0.95;
 /** The two-sided critical value of the normal distribution at that confidence. */
 const CRITICAL_Z = 1.959963984540054;
 
-/** Estimates the mean of a quantity between 0 and `valueMax`, from at least one value. */
+/** Estimates the mean of a quantity between `valueMin` and `valueMax`, from at least one value. */
 export function estimateMean(
   values: readonly number[],
   valueMax = Infinity,
+  valueMin = 0,
 ): Omit<MeanEstimate, "sample"> {
   const runs = values.length;
-  const mean = values.reduce((sum, value) => sum + value, 0) / runs;
+  // Sums and squares of very large or small values would overflow or vanish. Scaling by 2^n is exact.
+  const largest = values.reduce((max, value) => Math.max(max, Math.abs(value)), 0);
+  const unit = 2 ** Math.min(1023, Math.floor(Math.log2(largest || 1)));
+  const isConstant = values.every((value) => value === values[0]);
+  const mean = isConstant
+    ? values[0]!
+    : (values.reduce((sum, value) => sum + value / unit, 0) / runs) * unit;
   if (runs === 1) return { runs, mean, margin: null, interval: null };
-  const variance = values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / (runs - 1);
-  const margin = criticalT(runs - 1) * Math.sqrt(variance / runs);
+  const squares = values.reduce((sum, value) => sum + (value / unit - mean / unit) ** 2, 0);
+  const margin = criticalT(runs - 1) * Math.sqrt(squares / (runs - 1) / runs) * unit;
   return {
     runs,
     mean,
     margin,
-    interval: [Math.max(0, mean - margin), Math.min(valueMax, mean + margin)],
+    interval: [Math.max(valueMin, mean - margin), Math.min(valueMax, mean + margin)],
   };
 }
 

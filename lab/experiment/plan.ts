@@ -16,6 +16,7 @@ import {
   parseSeeds,
   describeSeeds,
 } from "../../lib/simulation/seeds.ts";
+import { hasWinner } from "../../robots/protocols/choice.ts";
 import { redactRedisUrl } from "../../robots/redis/url.ts";
 import {
   checkSettings,
@@ -30,7 +31,7 @@ import {
   type SettingValues,
 } from "../../robots/settings.ts";
 import { shellCommand } from "../../ui/terminal/printable.ts";
-import type { Factor } from "../charts/summary.ts";
+import { type Factor, TOTAL_NAMES } from "../charts/summary.ts";
 import { defaultTimeoutMs, hasPeerBlocks, hideSecret, planSimulation } from "../sweep/plan.ts";
 import { batchKeys, type RunBatch, TARGET_READINGS } from "./rows.ts";
 import {
@@ -61,7 +62,7 @@ export interface ExperimentPlan {
   readonly batches: readonly RunBatch[];
 }
 
-/** All rows are kept in memory, and take about 1 kB each in the journal. */
+/** All rows are kept in memory, and take about 1 kB each. Their curves stay in the journal. */
 export const RUNS_MAX = 200_000;
 
 /** No chart can show more combinations, so a larger product is most likely a mistake. */
@@ -72,18 +73,23 @@ export function planExperiment(given: SettingLists, options: ExperimentOptions):
   const lists = Object.entries(given).map(([name, values]) => checkList(name, values, options));
   checkOptions(lists, options);
   const axes = lists.flatMap(axesOf);
-  // A parameter may have the name of an option, or of another parameter.
+  // A parameter may have the name of an option, a measurement or another parameter.
   const names = Map.groupBy(axes, ({ name }) => name);
-  for (const axis of axes) if (names.get(axis.name)!.length > 1) axis.name = axis.column;
+  for (const axis of axes)
+    if (names.get(axis.name)!.length > 1 || TOTAL_NAMES.includes(axis.name))
+      axis.name = axis.column;
   const robots = sizeOfEdgeLists(given);
   const choices: SettingValues[] = product(
     lists.map(({ name, values }) => values.map((value) => [name, value] as const)),
   ).map((entries) => ({ ...(robots && { robots }), ...Object.fromEntries(entries) }));
   const comparesFaults = choices.some(hasFaults);
+  const levelsOf = (settings: SettingValues): Combination["levels"] =>
+    Object.fromEntries(axes.map((axis) => [axis.name, axis.levelOf(settings)]));
+  const isObserved = areObserved(choices, levelsOf);
   const combinations = choices.map((settings): Combination => {
-    const levels = Object.fromEntries(axes.map((axis) => [axis.name, axis.levelOf(settings)]));
+    const levels = levelsOf(settings);
     const simulation = checkCombination(levels, () =>
-      planSimulation(simulatedSettings(settings, options, comparesFaults)),
+      planSimulation(simulatedSettings(settings, options, { comparesFaults, isObserved })),
     );
     const { base } = simulation.series;
     const listed = lists.filter(({ name }) => name !== "secret");
@@ -91,8 +97,7 @@ export function planExperiment(given: SettingLists, options: ExperimentOptions):
       robots: base.robots,
       protocol: SETTINGS.protocol.default,
       topology: SETTINGS.topology.default,
-      words: base.words,
-      copies: base.copies,
+      ...(!isObserved && { words: base.words, copies: base.copies }),
       ...Object.fromEntries(axes.map((axis) => [axis.column, axis.levelOf(settings)])),
       ...Object.fromEntries(
         listed.map((list) => [settingColumn(list), cellOf(list, settings[list.name])]),
@@ -185,20 +190,41 @@ function sizeOfEdgeLists({ robots, topology: topologies = [] }: SettingLists): n
   );
 }
 
+/** Checks whether the protocols have observers. @throws UserError (exit code 2) if only some do. */
+function areObserved(
+  choices: readonly SettingValues[],
+  levelsOf: (settings: SettingValues) => Combination["levels"],
+): boolean {
+  const protocols = Array.from(
+    Map.groupBy(choices, ({ protocol }) => protocol),
+    ([protocol, [first]]) =>
+      checkCombination(levelsOf(first!), () => resolveSettings({ protocol }, "simulated").protocol),
+  );
+  const observed = protocols.find((protocol) => !hasWinner({ protocol }));
+  const other = protocols.find((protocol) => hasWinner({ protocol }));
+  if (observed === undefined || other === undefined) return observed !== undefined;
+  throw new UserError(
+    `cannot compare ${observed.name}, which has an observer, with ${other.name}, which has none: their runs end and are measured differently; use two experiments`,
+    2,
+  );
+}
+
 /** @param comparesFaults Whether any combination of the experiment has faults. */
 function simulatedSettings(
   given: SettingValues,
   { real }: ExperimentOptions,
-  comparesFaults: boolean,
+  { comparesFaults, isObserved }: { comparesFaults: boolean; isObserved: boolean },
 ): SettingValues {
   const settings = { ...pickSettings(given, "simulated") };
   // The simulator refuses groups where they have no effect, but real robots may still need them.
   if (real && !hasPeerBlocks(settings)) settings.robotsPerProcess = undefined;
+  // An observed simulation has a fixed length, so a timeout concerns only the real runs.
+  if (real && isObserved) settings.timeoutMs = undefined;
   if (comparesFaults && !hasFaults(settings)) {
     // The baseline has no faults to end. It needs as much time as the runs with faults get, because
     // faults would otherwise seem to help a slow protocol.
     settings.faultMs = undefined;
-    if (settings.deadlineMs === undefined)
+    if (settings.deadlineMs === undefined && !isObserved)
       settings.timeoutMs ??= defaultTimeoutMs(planSimulation(settings).series.base);
   }
   return settings;

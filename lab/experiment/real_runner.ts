@@ -208,14 +208,14 @@ export class RealRunner implements ExperimentRunner {
       "died-out": true,
       "timed-out": true,
       stopped: problems.includes(TARGET_REACHED),
-      failed: false,
+      failed: tally.observed?.violation !== undefined,
     }[ending.kind];
     if (
       !isResult ||
       hasRedisFailed ||
       startedAtMs === undefined ||
       outcome.hasProtocolError ||
-      result.violationCount > 0
+      tally.violations > 0
     )
       return failedRow([...problems, ...warnings].join("; "));
     if (robotsAbsentAtStart > 0)

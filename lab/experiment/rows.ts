@@ -5,20 +5,32 @@
  * @module
  */
 import { createHash, hash } from "node:crypto";
-import { appendFileSync, existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  closeSync,
+  existsSync,
+  globSync,
+  openSync,
+  readFileSync,
+  readSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
-import { durationArgument } from "../../lib/format.ts";
+import {
+  describeMissingReports,
+  type ObservedRound,
+  type RunObservation,
+} from "../../lib/gossip/observation.ts";
 import type { GossipResult, RunEnding } from "../../lib/gossip/result.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import {
   type CombinationSummary,
   costColumn,
   type MeasureName,
-  MEASURE_NAMES,
   type RowStatus,
 } from "../charts/summary.ts";
-import { readText } from "../../lib/platform/read_input.ts";
-import { type Combination, costPeriodOf, endsAtTarget } from "./combination.ts";
+import { type Combination, endsAtTarget } from "./combination.ts";
 import type { SettingValues } from "../../robots/settings.ts";
 import type { RobotSeries } from "../simulator/series.ts";
 import { COST_NAMES } from "../../lib/gossip/measurements.ts";
@@ -34,6 +46,12 @@ export interface ExperimentRow {
   readonly values: Partial<Record<MeasureName, number | undefined>>;
   /** The times at which each percentage of the survivors first had the secret. */
   readonly coverageMs: readonly number[];
+  /** The names that an observer has returned, with or without a value. */
+  readonly names?: readonly string[];
+  /** Number of reports that did not reach the observer in time, over all rounds. */
+  readonly missingReports?: number;
+  /** The observed rounds. A journal's rows omit them; see {@linkcode RowJournal.readCurve}. */
+  readonly curve?: readonly ObservedRound[];
   /** Why the run failed, or what else limits the meaning of its values. */
   readonly notes: readonly string[];
   /** How real robots fell behind the gossip interval, if they did. */
@@ -65,6 +83,16 @@ const UNCONVERGED_STATUSES: Record<RunEnding["kind"], RowStatus> = {
   failed: "failed",
 };
 
+/** The status of an observed run. Runners turn any failure but a violation into a failed row first. */
+const OBSERVED_STATUSES: Record<RunEnding["kind"], RowStatus> = {
+  ...UNCONVERGED_STATUSES,
+  measured: "measured",
+  failed: "violated",
+};
+
+/** A journal is read in pieces of this size, each of which usually holds many lines. */
+const READ_BYTES = 1 << 20;
+
 /** Maps each value of `--coverage` to its reading. */
 export const TARGET_READINGS = new Map<number, "p50" | "p90" | "p99" | "all">([
   [0.5, "p50"],
@@ -76,13 +104,18 @@ export const TARGET_READINGS = new Map<number, "p50" | "p90" | "p99" | "all">([
 /** The first line of a journal. It keeps an experiment from overwriting unrelated files. */
 const JOURNAL_HEADER = '{"format":"hearsay-experiment"}\n';
 
-/** Reads the result of a real or simulated run at the experiment's target coverage. */
+/** Reads the result of a real or simulated run, at the target coverage or the last observation. */
 export function rowOf(
-  { ending, measurements, diedOut, hasStopped }: GossipResult,
+  { ending, measurements, diedOut, hasStopped, observation }: GossipResult,
   details: Pick<ExperimentRow, "coverageMs" | "notes"> & { readonly neverFired: readonly string[] },
   combination: Combination,
   targetCoverage: number,
 ): ExperimentRow {
+  const notes = [
+    ...details.notes,
+    ...details.neverFired.map((rule) => `this fault never fired: ${rule}`),
+  ];
+  if (observation) return observedRow(observation, ending, notes);
   if (measurements === null) return failedRow("Redis dropped events before they were counted");
   const reading = measurements[TARGET_READINGS.get(targetCoverage)!];
   // A run may overshoot its target before it stops. Keeping that part would favor the fast runs.
@@ -105,10 +138,6 @@ export function rowOf(
     values[`${name}_rounds`] = measurements[name]?.rounds;
     values[`${name}_time_ms`] = measurements[name]?.timeMs;
   }
-  const notes = [
-    ...details.notes,
-    ...details.neverFired.map((rule) => `this fault never fired: ${rule}`),
-  ];
   if (!reading && measurements.residue === 0)
     notes.push(
       "every robot got the secret, but crashes left too few with it at once; try a lower --coverage",
@@ -123,6 +152,35 @@ export function rowOf(
     values,
     coverageMs: details.coverageMs.slice(0, 100 * coverageMax),
     notes,
+  };
+}
+
+function observedRow(
+  { names, values, curve, notes, survivors, totals }: RunObservation,
+  ending: RunEnding,
+  otherNotes: readonly string[],
+): ExperimentRow {
+  const allNotes = [
+    ending.kind === "failed" || ending.kind === "timed-out" ? ending.reason : undefined,
+    ...notes,
+    describeMissingReports(curve),
+    ...otherNotes,
+  ];
+  return {
+    status: OBSERVED_STATUSES[ending.kind],
+    survivors,
+    values: {
+      ...values,
+      rounds: totals?.rounds,
+      time_ms: curve.at(-1)?.timeMs,
+      messages_per_robot: totals?.messagesPerRobot,
+      bytes_per_robot: totals?.bytesPerRobot,
+    },
+    coverageMs: [],
+    names,
+    missingReports: curve.reduce((sum, { missingReports }) => sum + missingReports, 0),
+    curve,
+    notes: [...new Set(allNotes)].filter((note) => note !== undefined),
   };
 }
 
@@ -151,6 +209,7 @@ export function batchKeys(
 export class RowJournal {
   readonly #path: string;
   readonly #rows = new Map<string, ExperimentRow>();
+  readonly #curves = new Map<string, LineSpan>();
 
   /**
    * Opens or creates a journal. Failed runs are not loaded, so they are tried again.
@@ -161,8 +220,8 @@ export class RowJournal {
    */
   constructor(path: string, outputs: readonly string[], again: boolean) {
     this.#path = path;
-    const text = !again && existsSync(path) ? readText(path, "journal") : "";
-    if (!text.startsWith(JOURNAL_HEADER)) {
+    const lines = readLines(path);
+    if (again || !existsSync(path) || lines.next().value?.text !== JOURNAL_HEADER) {
       const existing = [...outputs, path].find((file) => existsSync(file));
       if (existing !== undefined && !again)
         throw new UserError(
@@ -172,11 +231,11 @@ export class RowJournal {
       writeFileSync(path, JOURNAL_HEADER);
       return;
     }
-    if (!text.endsWith("\n")) appendFileSync(path, "\n");
-    for (const line of text.split("\n").slice(1)) {
+    for (const { text, ...span } of lines) {
+      if (!text.endsWith("\n")) appendFileSync(path, "\n");
       try {
-        const { id, ...row } = JSON.parse(line) as ExperimentRow & { id: string };
-        if (row.status !== "failed") this.#rows.set(id, row);
+        const { id, ...row } = JSON.parse(text) as ExperimentRow & { id: string };
+        if (row.status !== "failed") this.#remember(id, row, span);
       } catch {
         // The line was cut short by a crash or a full disk, so its run is repeated.
       }
@@ -200,63 +259,79 @@ export class RowJournal {
     });
   }
 
+  /** Returns the names that the observers of these batches have returned, in order of appearance. */
+  observedNames(batches: readonly RunBatch[]): string[] {
+    const rows = batches.values().flatMap((batch) => this.rowsOf(batch));
+    return [...new Set(rows.flatMap(({ names = [] }) => names))];
+  }
+
+  /**
+   * Reads the observed rounds of a run from the file. There are none if it failed or has not finished.
+   *
+   * @throws UserError if the journal was removed or replaced.
+   */
+  readCurve({ key }: RunBatch, seed: number): readonly ObservedRound[] {
+    const id = `${key}:${seed}`;
+    const span = this.#curves.get(id);
+    if (span === undefined) return [];
+    const text = readSpan(this.#path, span).toString();
+    if (!text.startsWith(`{"id":"${id}"`))
+      throw new UserError(`cannot read ${this.#path}: another program has changed it`);
+    return (JSON.parse(text) as ExperimentRow).curve!;
+  }
+
   /** @throws UserError if the journal cannot be written. */
   add({ key }: RunBatch, seed: number, row: ExperimentRow): void {
     const id = `${key}:${seed}`;
-    this.#rows.set(id, row);
+    const line = Buffer.from(`${JSON.stringify({ id, ...row })}\n`);
     try {
-      appendFileSync(this.#path, `${JSON.stringify({ id, ...row })}\n`);
+      appendFileSync(this.#path, line);
+      const { length } = line;
+      this.#remember(id, row, { offset: statSync(this.#path).size - length, length });
     } catch (error) {
       throw new UserError(`cannot write ${this.#path}: ${(error as Error).message}`);
     }
   }
+
+  #remember(id: string, { curve, ...row }: ExperimentRow, span: LineSpan): void {
+    this.#rows.set(id, row);
+    if (curve) this.#curves.set(id, span);
+  }
 }
 
-/** Formats the finished rows as CSV (RFC 4180), in an order that does not depend on their timing. */
-export function csvText(
-  batches: readonly RunBatch[],
-  journal: RowJournal,
-  targetCoverage: number,
-): string {
-  const settings = Object.keys(batches[0]!.combination.cells);
-  const header = [
-    ...settings,
-    "target_coverage",
-    "mode",
-    "seed",
-    "status",
-    "overload",
-    "survivors",
-    "cost_period",
-    ...MEASURE_NAMES,
-    "note",
-    "directory",
-    "command",
-  ];
-  const records = batches.flatMap((batch) =>
-    journal
-      .rowsOf(batch)
-      .map(({ seed, status, survivors, values, notes, overload, directory, repeatTimeoutMs }) => [
-        ...Object.values(batch.combination.cells),
-        targetCoverage,
-        batch.mode,
-        seed,
-        status,
-        overload,
-        survivors,
-        costPeriodOf(batch.combination),
-        ...MEASURE_NAMES.map((name) => values[name]),
-        notes.join("; "),
-        directory,
-        `${batch.command} --seed ${seed}${repeatTimeoutMs ? ` --timeout ${durationArgument(repeatTimeoutMs)}` : ""}`,
-      ]),
-  );
-  return [header, ...records].map((cells) => `${cells.map(csvCell).join(",")}\n`).join("");
+/** The position of a line in a journal, in bytes. */
+interface LineSpan {
+  readonly offset: number;
+  readonly length: number;
 }
 
-/** Uses the spellings that both pandas and R recognize. */
-function csvCell(value: string | number | boolean = ""): string {
-  if (typeof value === "boolean") return value ? "TRUE" : "FALSE";
-  if (typeof value === "number") return value === Infinity ? "Inf" : String(value);
-  return /[",\r\n]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value;
+/** Yields each line with its terminator, if any. A journal with curves may not fit in one string. */
+function* readLines(path: string): Generator<LineSpan & { readonly text: string }, undefined> {
+  let rest = Buffer.alloc(0);
+  for (let offset = 0; ;) {
+    let length = rest.indexOf("\n") + 1;
+    if (length === 0) {
+      const chunk = readSpan(path, { offset: offset + rest.length, length: READ_BYTES });
+      rest = Buffer.concat([rest, chunk]);
+      if (chunk.length > 0) continue;
+      if (rest.length === 0) return;
+      length = rest.length;
+    }
+    yield { offset, length, text: rest.toString("utf8", 0, length) };
+    rest = rest.subarray(length);
+    offset += length;
+  }
+}
+
+function readSpan(path: string, { offset, length }: LineSpan): Buffer {
+  let file: number | undefined;
+  try {
+    file = openSync(path, "r");
+    const buffer = Buffer.allocUnsafe(length);
+    return buffer.subarray(0, readSync(file, buffer, 0, length, offset));
+  } catch (error) {
+    throw new UserError(`cannot read ${path}: ${(error as Error).message}`, 2);
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
 }

@@ -33,13 +33,18 @@ export interface BatchProgress {
 /** The time that `sim` gets to repeat a run under churn, as a multiple of the time that it took. */
 const REPEAT_TIME_FACTOR = 10;
 
-/** Adds the missing rows of `batches`, which share a mode, to the journal until `signal` aborts. */
+/**
+ * Adds the missing rows of `batches`, which share a mode, to the journal until `signal` aborts.
+ *
+ * @param checkJournal Called at the start and after each run. Its error stops the other runs.
+ */
 export async function runBatches(
   batches: readonly RunBatch[],
   runner: ExperimentRunner,
   journal: RowJournal,
   progress: BatchProgress,
   signal: AbortSignal,
+  checkJournal?: () => void,
 ): Promise<void> {
   // Going seed by seed keeps an interrupted experiment balanced, and soon times every combination.
   const pending = batches[0]!.seeds.flatMap((seed) =>
@@ -60,10 +65,12 @@ export async function runBatches(
       if (isStopped) return;
       journal.add(batch, seed, row);
       finish(row);
+      checkJournal?.();
     }
   };
   signal.addEventListener("abort", onAbort);
   try {
+    checkJournal?.();
     await Promise.all(Array.from({ length: runner.jobs }, work));
   } finally {
     signal.removeEventListener("abort", onAbort);
@@ -142,6 +149,7 @@ function simulatedRow(
     notes: outcome.isStillActive ? [`gossip was still active at the time limit of ${limit}`] : [],
   };
   const row = rowOf(result, details, combination, targetCoverage);
+  if (result.observation) return row;
   // `sim` waits for every robot, and under churn it might do so for thousands of rounds.
   const repeatMs = 1000 * Math.ceil((REPEAT_TIME_FACTOR * (virtualMs + quietMs) + 1) / 1000);
   const mayNotEnd = heal === false && timeoutMs === undefined && plan.rules.some(isOutageRule);

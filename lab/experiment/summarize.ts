@@ -9,11 +9,14 @@ import { PARAMETER_START } from "../../lib/gossip/parameters.ts";
 import {
   type CombinationSummary,
   type ExperimentSummary,
-  MEASURE_NAMES,
+  type ExperimentSubject,
+  measureNames,
   type MeasureName,
-  MEASURES,
+  measureOf,
+  statusesOf,
 } from "../charts/summary.ts";
-import { costPeriodOf } from "./combination.ts";
+import { costPeriodOf, isObserved } from "./combination.ts";
+import { summarizeCurves } from "./curves.ts";
 import { estimateMean, estimateProbability } from "./estimates.ts";
 import { hideSecret } from "../sweep/plan.ts";
 import type { ExperimentRow, RowJournal, RunBatch } from "./rows.ts";
@@ -30,6 +33,7 @@ import {
  */
 const DOTS_MAX = { each: 100, all: 2000 };
 const CURVES_MAX = { each: 20, all: 240 };
+const OBSERVED_CURVES_MAX = { each: 10, all: 60 };
 
 /** Number of different notes that the warnings repeat. The CSV file has all of them. */
 const NOTES_MAX = 5;
@@ -38,76 +42,103 @@ const NOTES_MAX = 5;
 export function summarize(
   batches: readonly RunBatch[],
   journal: RowJournal,
-  head: Pick<ExperimentSummary, "command" | "targetCoverage" | "factors">,
+  {
+    targetCoverage,
+    ...head
+  }: Required<Pick<ExperimentSummary, "command" | "targetCoverage" | "factors">>,
   chosenMeasure?: MeasureName,
 ): ExperimentSummary {
   const hasPermanentCrashes = batches.some(({ combination }) =>
     combination.simulation.series.base.plan.rules.some(({ kind }) => kind === "crash-stop"),
   );
+  const subject = isObserved(batches[0]!.combination)
+    ? { observedNames: journal.observedNames(batches) }
+    : { targetCoverage };
+  const allRows = batches.flatMap((batch) => journal.rowsOf(batch));
   // If survivors are missed, the rounds describe only the lucky runs, or none at all.
   const missesSurvivors =
     hasPermanentCrashes &&
-    head.targetCoverage === 1 &&
-    batches.some((batch) => journal.rowsOf(batch).some(({ values }) => values.reached_all === 0));
-  const measure = chosenMeasure ?? (missesSurvivors ? "delivered" : "rounds");
+    subject.targetCoverage === 1 &&
+    allRows.some(({ values }) => values.reached_all === 0);
+  const measure =
+    chosenMeasure ??
+    subject.observedNames?.find((name) => allRows.some(({ values }) => name in values)) ??
+    (missesSurvivors ? "delivered" : "rounds");
   const theoryNotes = new Set<string>();
-  const combinations = batches.flatMap((batch) => {
+  const combinations = batches.flatMap((batch): CombinationSummary[] => {
     const { combination, mode } = batch;
     const rows = journal.rowsOf(batch);
     if (rows.length === 0) return [];
-    const totals = summarizeRows(rows, measure, batches.length);
+    const pick = (sorted: typeof rows, { each, all }: typeof DOTS_MAX) =>
+      evenlySpaced(sorted, Math.min(each, Math.floor(all / batches.length)));
+    const byCoverage = rows
+      .filter(({ status }) => status !== "failed")
+      .sort(
+        ({ coverageMs: a }, { coverageMs: b }) =>
+          a.length - b.length || (b.at(-1) ?? 0) - (a.at(-1) ?? 0),
+      );
+    const rankOf = ({ values }: ExperimentRow): number => values[measure] ?? -Number.MAX_VALUE;
+    const byMeasure = byCoverage.toSorted((a, b) => rankOf(a) - rankOf(b));
+    const common = {
+      levels: combination.levels,
+      mode,
+      costPeriod: costPeriodOf(combination),
+      ...summarizeRows(rows, pick(byMeasure, DOTS_MAX), subject),
+    };
     const { base } = combination.simulation.series;
+    if (subject.observedNames) {
+      const drawnSeeds = new Set(pick(byMeasure, OBSERVED_CURVES_MAX).map(({ seed }) => seed));
+      const observed = {
+        gossipMs: base.gossipMs,
+        runsMarked: rows.filter(({ missingReports }) => missingReports).length,
+        curves: summarizeCurves(batch, journal, drawnSeeds, batches.length),
+      };
+      return [{ ...common, observed, predictions: {} }];
+    }
     const prediction =
       mode === "simulated"
-        ? predict(base, head.targetCoverage, totals.estimates.traffic?.mean)
+        ? predict(base, targetCoverage, common.estimates.traffic?.mean)
         : undefined;
     if (mode === "simulated") theoryNotes.add(prediction?.source ?? THEORY_SCOPE);
     return [
       {
-        levels: combination.levels,
-        mode,
-        costPeriod: costPeriodOf(combination),
-        ...totals,
+        ...common,
+        coverage: meanCoverage(byCoverage),
+        coverageSampleMs: pick(byCoverage, CURVES_MAX).map((row) => row.coverageMs),
         predictions: prediction?.values ?? {},
       },
     ];
   });
   return {
     ...head,
+    ...subject,
     hasPermanentCrashes,
     measure,
     settings: describeSettings(batches),
     combinations,
-    warnings: describeProblems(batches, journal, measure),
+    warnings: describeProblems(batches, allRows, measure, subject),
     theoryNotes: [...theoryNotes],
   };
 }
 
 function summarizeRows(
   rows: readonly ExperimentRow[],
-  measure: MeasureName,
-  batchCount: number,
+  drawn: readonly ExperimentRow[],
+  subject: ExperimentSubject,
 ): Omit<CombinationSummary, "levels" | "mode" | "costPeriod" | "predictions"> {
-  const statuses = { converged: 0, "died-out": 0, disconnected: 0, "timed-out": 0, failed: 0 };
-  for (const { status } of rows) statuses[status] += 1;
-  const measured = rows.filter(({ status }) => status !== "failed");
-  const countOf = ({ each, all }: typeof DOTS_MAX): number =>
-    Math.min(each, Math.floor(all / batchCount));
-  const byCoverage = measured.toSorted(
-    ({ coverageMs: a }, { coverageMs: b }) =>
-      a.length - b.length || (b.at(-1) ?? 0) - (a.at(-1) ?? 0),
-  );
-  const byMeasure = byCoverage.toSorted(
-    (a, b) => (a.values[measure] ?? -1) - (b.values[measure] ?? -1),
-  );
-  const drawn = evenlySpaced(byMeasure, countOf(DOTS_MAX));
+  const statuses = Object.fromEntries(
+    statusesOf(subject).map((name) => [name, rows.filter(({ status }) => status === name).length]),
+  ) as CombinationSummary["statuses"];
   const estimates: CombinationSummary["estimates"] = {};
-  for (const name of MEASURE_NAMES) {
+  for (const name of measureNames(subject)) {
     const values = rows.flatMap((row) => row.values[name] ?? []);
     if (values.length === 0) continue;
-    const valueMax = MEASURES[name].kind === "reliability" ? 1 : Infinity;
+    const { kind } = measureOf(name, subject);
+    const valueMax = kind === "reliability" ? 1 : Infinity;
+    const valueMin = kind === "observed" ? -Infinity : 0;
+    const isProbability = kind === "reliability" && name === "reached_all";
     estimates[name] = {
-      ...(name === "reached_all" ? estimateProbability(values) : estimateMean(values, valueMax)),
+      ...(isProbability ? estimateProbability(values) : estimateMean(values, valueMax, valueMin)),
       sample: drawn.map((row) => row.values[name] ?? null),
     };
   }
@@ -118,8 +149,6 @@ function summarizeRows(
     runsOverloaded: rows.filter(({ overload }) => overload).length,
     survivors: survivors.length > 0 ? estimateMean(survivors).mean : undefined,
     estimates,
-    coverage: meanCoverage(measured),
-    coverageSampleMs: evenlySpaced(byCoverage, countOf(CURVES_MAX)).map((row) => row.coverageMs),
   };
 }
 
@@ -133,7 +162,7 @@ function evenlySpaced<T>(sorted: readonly T[], count: number): readonly T[] {
 }
 
 /** Each time in a row adds one percent to that run, so one time per run adds one to the mean. */
-function meanCoverage(rows: readonly ExperimentRow[]): CombinationSummary["coverage"] {
+function meanCoverage(rows: readonly ExperimentRow[]): [timeMs: number, fraction: number][] {
   const timesMs = Float64Array.from(rows.flatMap(({ coverageMs }) => coverageMs)).sort();
   const points: [timeMs: number, fraction: number][] = [];
   let nextCount = 1;
@@ -168,25 +197,26 @@ function describeSettings(batches: readonly RunBatch[]): string[] {
 
 function describeProblems(
   batches: readonly RunBatch[],
-  journal: RowJournal,
+  rows: readonly ExperimentRow[],
   measure: MeasureName,
+  subject: ExperimentSubject,
 ): string[] {
   const planned = batches.reduce((sum, { seeds }) => sum + seeds.length, 0);
-  const rows = batches.flatMap((batch) => journal.rowsOf(batch));
   const count = (status: string): number => rows.filter((row) => row.status === status).length;
   const share = (part: number, whole = rows.length): string =>
     `${formatThousands(part)} of ${pluralize(whole, "run")}`;
   const overloaded = rows.filter(({ overload }) => overload).length;
-  const causes = ["died-out", "disconnected", "timed-out", "failed"]
+  const [success, ...problems] = statusesOf(subject);
+  const unsuccessful = share(rows.length - count(success));
+  const causes = problems
     .filter((status) => count(status) > 0)
     .map((status) => `${formatThousands(count(status))} ${status.replace("-", " ")}`);
   // A study of reliability expects gossip to miss robots. If it always does, no mean omits a run.
   const isExpected =
-    MEASURES[measure].kind === "reliability" &&
+    measureOf(measure, subject).kind === "reliability" &&
     count("died-out") + count("disconnected") === rows.length;
-  const failedFirst = rows.toSorted(
-    (a, b) => Number(b.status === "failed") - Number(a.status === "failed"),
-  );
+  const severityOf = ({ status }: ExperimentRow): number => ["violated", "failed"].indexOf(status);
+  const failedFirst = rows.toSorted((a, b) => severityOf(b) - severityOf(a));
   const notes = [
     ...Map.groupBy(
       failedFirst.flatMap((row) => row.notes),
@@ -198,7 +228,12 @@ function describeProblems(
       `The experiment was interrupted after ${share(rows.length, planned)}. To resume it, repeat its command without --again.`,
     causes.length > 0 &&
       !isExpected &&
-      `${share(rows.length - count("converged"))} did not converge: ${causes.join(", ")}. Means of the rounds, time or costs to converge omit such runs.`,
+      (subject.observedNames
+        ? `${unsuccessful} did not end normally: ${causes.join(", ")}. The means include the last values of every run that did not fail.`
+        : `${unsuccessful} did not converge: ${causes.join(", ")}. Means of the rounds, time or costs to converge omit such runs.`),
+    measureOf(measure, subject).kind === "observed" &&
+      rows.every(({ values }) => values[measure] === undefined) &&
+      `No run ended with a value for ${measure}.`,
     overloaded > 0 &&
       `In ${pluralize(overloaded, "real run")}, the robots could not keep up with the gossip interval. For comparable rounds, raise --gossip-interval or add machines.`,
     ...notes

@@ -218,7 +218,7 @@ describe("summary", () => {
     const converged = rows.filter((row) => row["rounds"] !== "").length;
     expect(stderr).toContain(`${40 - converged} of 40 runs did not converge`);
     for (const { coverage, estimates } of summary.combinations)
-      expect(coverage.at(-1)![1]).toBeCloseTo(1 - estimates.residue!.mean, 9);
+      expect(coverage!.at(-1)![1]).toBeCloseTo(1 - estimates.residue!.mean, 9);
 
     const { stdout } = await hearsayInProcess(argumentsFor(options).slice(0, -1), { cwd });
     expect(stdout).toMatch(/^1 +0\/20 +- /m);

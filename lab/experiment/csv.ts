@@ -1,0 +1,95 @@
+/**
+ * Formats the finished runs of an experiment as CSV (RFC 4180), in an order that does not depend on
+ * their timing.
+ *
+ * @module
+ */
+import { durationArgument } from "../../lib/format.ts";
+import { CURVE_COLUMNS } from "../../lib/gossip/observation.ts";
+import { type ExperimentSummary, measureNames } from "../charts/summary.ts";
+import { costPeriodOf } from "./combination.ts";
+import type { RowJournal, RunBatch } from "./rows.ts";
+
+/** Returns one line for each run. */
+export function csvText(
+  batches: readonly RunBatch[],
+  journal: RowJournal,
+  summary: ExperimentSummary,
+): string {
+  const measures = measureNames(summary);
+  const ifSecret = (cell: CsvCell): CsvCell[] => (summary.observedNames ? [] : [cell]);
+  const ifObserved = (cell: CsvCell): CsvCell[] => (summary.observedNames ? [cell] : []);
+  const header = [
+    ...Object.keys(batches[0]!.combination.cells),
+    ...ifSecret("target_coverage"),
+    "mode",
+    "seed",
+    "status",
+    "overload",
+    ...ifObserved("missing_reports"),
+    "survivors",
+    ...ifSecret("cost_period"),
+    ...measures,
+    "note",
+    "directory",
+    "command",
+  ];
+  const records = batches.flatMap((batch) =>
+    journal
+      .rowsOf(batch)
+      .map(({ seed, repeatTimeoutMs, ...row }) => [
+        ...Object.values(batch.combination.cells),
+        ...ifSecret(summary.targetCoverage),
+        batch.mode,
+        seed,
+        row.status,
+        row.overload,
+        ...ifObserved(row.missingReports),
+        row.survivors,
+        ...ifSecret(costPeriodOf(batch.combination)),
+        ...measures.map((name) => row.values[name]),
+        row.notes.join("; "),
+        row.directory,
+        `${batch.command} --seed ${seed}${repeatTimeoutMs ? ` --timeout ${durationArgument(repeatTimeoutMs)}` : ""}`,
+      ]),
+  );
+  return [header, ...records].map(csvLine).join("");
+}
+
+/** Yields one line for each observed round, run by run, because all of them may not fit in memory. */
+export function* curvesCsv(batches: readonly RunBatch[], journal: RowJournal): Generator<string> {
+  const names = journal.observedNames(batches);
+  const settings = Object.keys(batches[0]!.combination.cells);
+  yield csvLine([...settings, "mode", "seed", ...CURVE_COLUMNS, ...names]);
+  for (const batch of batches) {
+    for (const seed of batch.seeds) {
+      const run = [...Object.values(batch.combination.cells), batch.mode, seed];
+      yield journal
+        .readCurve(batch, seed)
+        .map(({ round, timeMs, robotsUp, missingReports, values }) =>
+          csvLine([
+            ...run,
+            round,
+            timeMs,
+            robotsUp,
+            missingReports,
+            ...names.map((name) => values[name]),
+          ]),
+        )
+        .join("");
+    }
+  }
+}
+
+type CsvCell = string | number | boolean | undefined;
+
+function csvLine(cells: readonly CsvCell[]): string {
+  return `${cells.map(csvCell).join(",")}\n`;
+}
+
+/** Uses the spellings that both pandas and R recognize. */
+function csvCell(value: CsvCell = ""): string {
+  if (typeof value === "boolean") return value ? "TRUE" : "FALSE";
+  if (typeof value === "number") return value === Infinity ? "Inf" : String(value);
+  return /[",\r\n]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value;
+}

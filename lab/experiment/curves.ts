@@ -1,0 +1,73 @@
+/**
+ * Reduces the curves of observed runs to what a chart can draw. They are read one at a time, so the
+ * memory does not depend on the number of seeds.
+ *
+ * @module
+ */
+import type { CurveSummary, MeanPoint } from "../charts/summary.ts";
+import type { RowJournal, RunBatch } from "./rows.ts";
+
+/** About one point for every three pixels of a chart, and a few megabytes for a whole page. */
+const POINTS_MAX = { each: 300, all: 100_000 };
+
+/** A line keeps its rough shape even if there are so many that they exceed the total. */
+const POINTS_MIN = 12;
+
+/**
+ * Returns the curve of each name that the observer of a batch has returned.
+ *
+ * @param drawnSeeds The runs whose own curves are drawn.
+ * @param batchCount The number of batches that share the page.
+ */
+export function summarizeCurves(
+  batch: RunBatch,
+  journal: RowJournal,
+  drawnSeeds: ReadonlySet<number>,
+  batchCount: number,
+): Record<string, CurveSummary> {
+  const series = journal.observedNames([batch]).map((name) => ({
+    name,
+    means: new Map<number, MeanPoint>(),
+    sample: [] as CurveSummary["sample"][number][],
+  }));
+  const lineCount = batchCount * series.length * (1 + drawnSeeds.size);
+  const pointsMax = Math.max(POINTS_MIN, Math.min(POINTS_MAX.each, POINTS_MAX.all / lineCount));
+  for (const seed of batch.seeds) {
+    const curve = journal.readCurve(batch, seed);
+    for (const { name, means, sample } of series) {
+      const rounds = curve.filter(({ values }) => name in values);
+      for (const { round, values, missingReports } of rounds) {
+        const [, mean, runs, runsMarked] = means.get(round) ?? [round, 0, 0, 0];
+        const next = mean + (values[name]! / (runs + 1) - mean / (runs + 1));
+        means.set(round, [round, next, runs + 1, runsMarked + Number(missingReports > 0)]);
+      }
+      if (!drawnSeeds.has(seed)) continue;
+      const points = rounds.map(({ round, values }) => [round, values[name]!] as const);
+      sample.push(thin(points, pointsMax));
+    }
+  }
+  return Object.fromEntries(
+    series.map(({ name, means, sample }) => {
+      const points = [...means.values()].sort(([a], [b]) => a - b);
+      return [name, { mean: thin(points, pointsMax), sample }];
+    }),
+  );
+}
+
+/**
+ * Keeps both ends, and the extremes of every coordinate but the round in each stretch of a line.
+ * Taking every nth point instead would hide spikes, oscillations and marked rounds.
+ */
+function thin<Point extends readonly number[]>(points: Point[], pointsMax: number): Point[] {
+  if (points.length <= pointsMax) return points;
+  const kept = new Set([points[0], points.at(-1)]);
+  const step = Math.ceil((2 * points.length) / pointsMax);
+  for (let start = 0; start < points.length; start += step) {
+    const stretch = points.slice(start, start + step);
+    for (let coordinate = 1; coordinate < points[0]!.length; coordinate++) {
+      stretch.sort((a, b) => a[coordinate]! - b[coordinate]!);
+      kept.add(stretch[0]).add(stretch.at(-1));
+    }
+  }
+  return points.filter((point) => kept.has(point));
+}

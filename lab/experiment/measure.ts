@@ -1,0 +1,55 @@
+/**
+ * Checks the value of `--measure`. An observer's names are unknown until it has run.
+ *
+ * @module
+ */
+import { quote } from "../../lib/format.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { MEASURE_NAMES, measureOf, TOTAL_NAMES } from "../charts/summary.ts";
+import type { RowJournal, RunBatch } from "./rows.ts";
+
+/** The page also offers the milestones, but only `--coverage` makes a run end at one of them. */
+export const SECRET_MEASURES = MEASURE_NAMES.filter(
+  (name) => measureOf(name, {}).kind !== "milestone",
+);
+
+/** @throws UserError (exit code 2) if runs that spread a secret do not have this measurement. */
+export function checkSecretMeasure(measure: string, coverage: number): void {
+  if (!SECRET_MEASURES.includes(measure))
+    throw new UserError(describeUnknown(measure, SECRET_MEASURES), 2);
+  if (coverage < 1 && measureOf(measure, {}).kind === "reliability")
+    throw new UserError(
+      `cannot use --measure ${measure} with --coverage ${coverage}: runs may end before gossip has reached every robot`,
+      2,
+    );
+}
+
+/**
+ * Returns a function to call whenever the journal has changed. Once every combination has a simulated
+ * run, it throws a `UserError` (exit code 2) if no observer has returned the name.
+ */
+export function observedMeasureCheck(
+  measure: string,
+  batches: readonly RunBatch[],
+  journal: RowJournal,
+): () => void {
+  const simulated = batches.filter(({ mode }) => mode === "simulated");
+  let isDecided = false;
+  return () => {
+    if (isDecided) return;
+    const firstRows = simulated.map((batch) => journal.get(batch, batch.seeds[0]!));
+    if (firstRows.includes(undefined)) return;
+    isDecided = true;
+    const names = [...journal.observedNames(batches), ...TOTAL_NAMES];
+    // A run that failed might have returned the name, and its own error matters more.
+    if (names.includes(measure) || firstRows.some((row) => row!.status === "failed")) return;
+    throw new UserError(
+      `${describeUnknown(measure, names)}. The finished runs are kept. If only some runs have this number, let the observer return it as undefined in the others.`,
+      2,
+    );
+  };
+}
+
+function describeUnknown(measure: string, names: readonly string[]): string {
+  return `--measure must be one of ${names.join(", ")}, got ${quote(measure)}`;
+}
