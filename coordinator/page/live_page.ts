@@ -52,7 +52,11 @@ const WINNER_KEY = html`<div>
   <pre id="winner-key"></pre>
 </div>`;
 
-const OBSERVATION = html`<section id="observation" aria-label="Observed values"></section>`;
+/** The charts share a column with the player, so that a new name or note cannot move the controls. */
+const OBSERVATION = html`<div>
+  <section id="observation" aria-label="Observed values"></section>
+  ${playerElements({ roundS: 1, observed: true })}
+</div>`;
 
 const redisElements = (hasWinner: boolean): Html =>
   html`<section id="redis" aria-labelledby="redis-title" hidden>
@@ -136,10 +140,10 @@ function livePage(
         ${!hasControls && STATUS}
         <div id="pause" hidden>${hasControls ? START : PAUSED}</div>
         <div id="warnings" class="failed" role="status"></div>
-        ${hasWinner ? SECRET : OBSERVATION}
+        ${hasWinner && SECRET}
       </header>
-      ${playerElements(hasWinner ? shows : { ...shows, gossip: undefined, observed: true })}
-      ${hasControls && controls} ${redisElements(hasWinner)} ${MESSAGES}
+      ${hasWinner ? playerElements(shows) : OBSERVATION} ${hasControls && controls}
+      ${redisElements(hasWinner)} ${MESSAGES}
     </main>`,
     allowed: { "connect-src": "'self'" },
   });

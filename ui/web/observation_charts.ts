@@ -55,11 +55,13 @@ function chart(sketch: CurveSketch, name: string): Html {
   const yOf = (value: number): number =>
     tenths(bottom - axisFraction(axis, value) * (bottom - top));
 
-  let labeledY = Infinity;
-  const rows = (values.length > 0 ? axis.ticks : []).map(([value, text]) => {
+  // Of two labels that would overlap, the one closer to 0 is kept.
+  const ticks = axis.ticks.toSorted(([a], [b]) => Math.abs(a) - Math.abs(b));
+  const labeled: number[] = [];
+  const rows = (values.length > 0 ? ticks : []).map(([value, text]) => {
     const y = yOf(value);
-    if (labeledY - y < LINE_HEIGHT) return undefined;
-    labeledY = y;
+    if (labeled.some((other) => Math.abs(other - y) < LINE_HEIGHT)) return undefined;
+    labeled.push(y);
     return html`<path class="grid" d="M${left} ${y}H${right}" /><text
         x="${left - 6}"
         y="${y}"
@@ -68,7 +70,8 @@ function chart(sketch: CurveSketch, name: string): Html {
         >${text}</text
       >`;
   });
-  const step = niceStep(Math.max(1, rounds / STEPS_MAX));
+  const labelWidth = CHARACTER_WIDTH * (formatThousands(last.round).length + 2);
+  const step = niceStep(Math.max(1, rounds / Math.min(STEPS_MAX, (right - left) / labelWidth)));
   const columns: Html[] = [];
   for (let round = Math.ceil(firstRound / step) * step; round <= last.round; round += step)
     columns.push(
@@ -90,7 +93,11 @@ function chart(sketch: CurveSketch, name: string): Html {
     if (points === undefined) return "";
     return `${stretches[i - 1]?.extremes.has(name) ? "" : `M${points[0]}`}L${points.join("L")}`;
   });
+  const dots = stretches.flatMap(({ extremes }, i) =>
+    [i - 1, i + 1].some((j) => stretches[j]?.extremes.has(name)) ? [] : (extremes.get(name) ?? []),
+  );
   const value = last.values[name];
+  if (value !== undefined) dots.push([last.round, value]);
   const range =
     values.length > 0 ? `between ${extent(values).map(formatObserved).join(" and ")}` : "no value";
   return html`<figure>
@@ -108,7 +115,7 @@ function chart(sketch: CurveSketch, name: string): Html {
       ${rows} ${columns}
       <text x="0" y="${HEIGHT - 5}">${ROUND_LABEL}</text>
       <path class="trend" d="${line}" />
-      ${value !== undefined && html`<circle cx="${xOf(last.round)}" cy="${yOf(value)}" r="3" />`}
+      ${dots.map(([x, y]) => html`<circle cx="${xOf(x)}" cy="${yOf(y)}" r="2.5" />`)}
     </svg>
   </figure>`;
 }
