@@ -27,6 +27,7 @@ import type { StreamEntry } from "../../robots/transport/stream_entry.ts";
 import { robotId, integerInRange } from "../shared/values.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { printable, printableJson } from "../../ui/terminal/printable.ts";
+import { hasWinner } from "../../robots/protocols/choice.ts";
 
 const STREAMS = ["events", "quarantine", "inbox", "all"] as const;
 
@@ -112,7 +113,11 @@ async function sourcesOf({ store, description }: OpenRun, flags: Flags): Promise
   const isSelected = (name: Flags["stream"]): boolean =>
     flags.stream === "all" || flags.stream === name;
   const sources: Source[] = [];
-  if (isSelected("events")) sources.push({ key: keys.events, record: eventRecord });
+  if (isSelected("events"))
+    sources.push({
+      key: keys.events,
+      record: (entry) => eventRecord(entry, hasWinner(description.config)),
+    });
   if (isSelected("quarantine")) sources.push({ key: keys.quarantine, record: quarantineRecord });
   if (isSelected("inbox")) {
     const codec = secretCodec(description.config.secret.wordCount);

@@ -18,6 +18,17 @@ import { eventOf } from "../../robots/redis/event_stream.ts";
 import { entryTimeMs } from "../../robots/redis/redis_clock.ts";
 import { observedUpdateOf } from "../../lib/gossip/observed_event.ts";
 
+const NO_PROGRESS = {
+  known: 0,
+  knownSum: 0,
+  total: 0,
+  robotsComplete: 0,
+  firstDeliveries: 0,
+  histogram: [],
+  knownWords: null,
+  learned: null,
+};
+
 type SecretCodec = ReplicaCodec<SecretSummary, SecretUpdate>;
 
 /** A word of the secret. A hidden one has only its index. */
@@ -29,10 +40,15 @@ export type StreamRecord = ReturnType<
 export type PlainEvent = ReturnType<typeof plainEvent>;
 export type PlainMessage = ReturnType<typeof plainMessage>;
 
-export function eventRecord(entry: StreamEntry) {
+/** @param hasWinner If false, the event's progress toward the secret is left out. */
+export function eventRecord(entry: StreamEntry, hasWinner: boolean) {
   const event = eventOf(entry);
   const head = headOf("events", entry, event?.robot ?? textOf(entry, "robot"));
-  return { ...head, event: event === undefined ? null : plainEvent(event) };
+  return {
+    ...head,
+    event:
+      event === undefined ? null : plainEvent(hasWinner ? event : { ...event, ...NO_PROGRESS }),
+  };
 }
 
 export function quarantineRecord(entry: StreamEntry) {

@@ -10,6 +10,9 @@ import { describeObservedRound } from "../../lib/gossip/observed_event.ts";
 
 const WORDS_MAX = 12;
 
+/** A membership table in `data` can fill dozens of screens. `--json` prints all of it. */
+const DATA_CHARACTERS_MAX = 1024;
+
 /** Maximum number of valid messages to show from an entry of a group, which can have hundreds. */
 const GROUP_MESSAGES_MAX = 2;
 
@@ -70,7 +73,10 @@ function describeMessage(message: PlainMessage): string[] {
       .join("  "),
   ];
   if (message.indexes !== undefined) lines.push(`  indexes  ${ranges(message.indexes) || "none"}`);
-  if (message.data !== undefined) lines.push(`  data     ${message.data}`);
+  if (message.data !== undefined) {
+    const cut = message.data.length > DATA_CHARACTERS_MAX ? "… (--json prints all)" : "";
+    lines.push(`  data     ${message.data.slice(0, DATA_CHARACTERS_MAX)}${cut}`);
+  }
   if (summary !== undefined) {
     const known = summary.count === 0 ? "" : `: ${ranges(summary.known)}`;
     lines.push(`  summary  ${summary.count} of ${summary.wordCount} words known${known}`);

@@ -184,7 +184,9 @@ function settingsLine({ config }: RunView, columns: number, { separator }: Glyph
   const parts = [
     pluralize(robots, "robot"),
     `${gossip} every ${formatDuration(gossipMs)}`,
-    ...(topology ? [formatTopology(topology)] : []),
+    ...(topology
+      ? [`${protocol.isOverlay ? "starting from " : ""}${formatTopology(topology)}`]
+      : []),
     ...(hasWinner(config)
       ? [
           `quiet ${formatDuration(quietMs)}`,

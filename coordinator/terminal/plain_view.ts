@@ -108,12 +108,15 @@ function describeProgress(view: RunView): string {
 }
 
 function describeObserved({ config, tally }: RunView): string | undefined {
-  const { last } = tally.sketch;
+  const { last, markedCount } = tally.sketch;
   if (last === undefined) return tally.missing > 0 ? undefined : "waiting for the first reports";
   const values = Object.entries(last.values).map(
     ([name, value]) => `${name} ${formatObserved(value)}`,
   );
-  return [describeRound(config, last), values.join(", ")].filter(Boolean).join(": ");
+  // Most rounds get no line of their own, so the marked ones are counted.
+  const marks =
+    markedCount > 0 ? `; reports were missing in ${pluralize(markedCount, "round")}` : "";
+  return `${describeRound(config, last)}: ${values.join(", ") || "no values"}${marks}`;
 }
 
 /** Returns the line for an event, or `undefined` if it is routine. */
