@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Bitset } from "../../robots/secret/bitset.ts";
+import { Bitset } from "../../robots/secret/bitset.ts";
 import type { IndexedValue } from "../../robots/secret/write_once_map.ts";
 import type { Checker, RobotView, SecretMessage, GroundTruth } from "./checker.ts";
 import { Findings, indexesOf, formatWords } from "./findings.ts";
@@ -18,24 +18,28 @@ export class Monotone extends Findings implements Checker {
    * and `"none"` after a fault has deleted those words.
    */
   readonly #shares: (Bitset | "none" | undefined)[];
+  /** Stands for every empty set, which saves memory and cache misses. It is copied before a change. */
+  readonly #empty: Bitset;
   /** Index of the robot that is currently handling a message. */
   #receiver = 0;
   /** The words in the message that is being handled, if it has any. */
   #update: readonly IndexedValue[] | undefined;
 
-  constructor({ robots }: GroundTruth) {
+  constructor({ robots, words }: GroundTruth) {
     super("monotone");
+    this.#empty = new Bitset(words.length);
     this.#seen = Array.from({ length: robots });
     this.#shares = Array.from({ length: robots });
   }
 
   generationStarted(robot: RobotView, atMs: number): void {
     const { index, known } = robot;
-    const seen = known.clone();
+    const isEmpty = known.count === 0 && !known.exceeds(this.#empty);
+    const seen = isEmpty ? this.#empty : known.clone();
     const share = this.#shares[index];
     this.#seen[index] = seen;
     if (share === undefined) {
-      this.#shares[index] = seen.clone();
+      this.#shares[index] = isEmpty ? seen : seen.clone();
     } else if (share === "none") {
       if (known.count > 0) {
         const problem = `${robotName(index)} lost its share and must start empty, but knows ${formatWords(indexesOf(known))}`;
@@ -114,7 +118,8 @@ export class Monotone extends Findings implements Checker {
     if (seen === undefined) return;
     // If the robot has lost no words and its word count is the same, nothing has changed.
     if (known.count === seen.count && !seen.exceeds(known)) return;
-    this.#compare(robot, seen, known, atMs);
+    if (seen === this.#empty) this.#seen[robot.index] = seen.clone();
+    this.#compare(robot, this.#seen[robot.index]!, known, atMs);
   }
 
   #compare(robot: RobotView, seen: Bitset, known: Bitset, atMs: number): void {

@@ -4,7 +4,7 @@
  * @module
  */
 import { parsePlan } from "../../lib/faults/parse_plan.ts";
-import type { ProtocolModule } from "../../robots/protocols/choice.ts";
+import { hasWinner, type ProtocolModule } from "../../robots/protocols/choice.ts";
 import type { GroundTruth } from "../invariants/checker.ts";
 import { secretCheckers } from "../invariants/checkers.ts";
 import { CheckerSet } from "../invariants/checker_set.ts";
@@ -52,10 +52,10 @@ export interface SimulateOptions {
    */
   readonly untilCoverage?: number;
   /**
-   * Whether to reuse one object for all robots to save memory. Incompatible with checkers,
-   * recorders and file transfers.
+   * Whether to reuse one object for all robots to save memory. Incompatible with recorders,
+   * file transfers, and the checkers of a run that has a winner.
    *
-   * @default true for runs with 1,000 or more robots and no checkers or recorder
+   * @default true for runs with 1,000 or more robots and none of those
    */
   readonly sharedState?: boolean;
   /**
@@ -79,7 +79,7 @@ export function simulate(
   parsePlan(scenario.plan, "scenario.plan");
   const { recorder, progress, currentCall, untilCoverage } = options;
   const { checked = true, wire = false, wheel = new TimingWheel() } = options;
-  const isInspected = checked || recorder !== undefined;
+  const isInspected = (checked && hasWinner(scenario)) || recorder !== undefined;
   const sharedState =
     scenario.transfer === undefined &&
     (options.sharedState ?? (!isInspected && scenario.robots >= LARGE_CLUSTER_ROBOTS));

@@ -35,7 +35,7 @@ import { SecretGoal } from "./secret_goal.ts";
 
 /**
  * Robot count threshold for large-cluster mode. In this mode, interchangeable robots tick in
- * index order. Robots also share one state object, unless checkers or a recorder are attached.
+ * index order. Robots also share one state object, as the option `sharedState` describes.
  */
 export const LARGE_CLUSTER_ROBOTS = 1000;
 
@@ -177,8 +177,8 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
     );
     do {
       wheel.take(batch, LOOKAHEAD_US);
-      // Only a large cluster fills its batches, and a small one fits in the cache anyway.
-      if (batch.size === BATCH_MAX) prefetcher.prefetch(batch);
+      // Only a large cluster has large batches, and a small one fits in the cache anyway.
+      if (batch.size >= BATCH_MAX / 2) prefetcher.prefetch(batch);
     } while (batch.size > 0 && this.#performBatch(batch));
     return this.#goal.finish();
   }
