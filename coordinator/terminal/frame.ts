@@ -197,13 +197,14 @@ function settingsLine({ config }: RunView, columns: number, { separator }: Glyph
   return [span(" "), ...wrapItems(parts, columns - 1, separator)[0]!];
 }
 
-/** Renders what the run is waiting for, and the latest warning. */
+/** Renders what the run is waiting for, the observer's notes and the latest warning. */
 function noticeLines(view: RunView, columns: number): TerminalLine[] {
   const { tally } = view;
   const [warning, atMs = 0] = [...tally.warnings].at(-1) ?? [];
   const notices = [
     describePause(view),
     describeMissing(tally),
+    ...(tally.observed?.notes ?? []).map((note) => `note: ${note}`),
     warning && `warning at ${formatDuration(runClockMs(view, atMs))}: ${warning}`,
   ].filter((notice) => notice !== undefined);
   return notices.flatMap((notice) => {

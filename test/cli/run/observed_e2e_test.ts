@@ -95,6 +95,7 @@ test("the live terminal and the plain lines show the numbers and the marked roun
   expect(screen).toMatch(
     /drift +-1e-9 +▁▃▆█ +-1 to -1e-9, log\n missing reports +0 +! +in 1 round$/,
   );
+  expect(screen).toContain("note: try");
   const out = new PassThrough();
   new PlainView(out).update(view, []);
   const plain = String(out.read());

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { axisFraction, fittedAxis } from "../../../ui/web/axis.ts";
 
