@@ -28,6 +28,7 @@ import {
   PROTOCOL_INBOX_MAX,
   PROTOCOL_NAMES,
   type ProtocolChoice,
+  roundsOption,
 } from "../../robots/protocols/choice.ts";
 import { loadProtocol } from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
@@ -152,7 +153,7 @@ function checkObservedRun(
   if (mode === "simulated")
     refuseSettings(
       ["timeoutMs", "deadlineMs"],
-      `set the length of the run in rounds, as in --protocol ${name}:rounds=200`,
+      `set the length of the run in rounds, as in ${roundsOption(protocol, 200)}`,
     );
   const { gossipMs = SETTINGS.gossipMs.default, faultMs = 0 } = given;
   const rounds = lastObservedRound(protocol);
@@ -163,7 +164,7 @@ function checkObservedRun(
   if (changeMs < lengthMs) return;
   refuse(
     `a fault that ${changeMs === faultMs ? "ends" : "starts"} at ${formatDuration(changeMs)}`,
-    `the run ends at ${formatDuration(lengthMs)}; make it longer, as in --protocol ${name}:rounds=${rounds + Math.ceil(changeMs / gossipMs)}`,
+    `the run ends at ${formatDuration(lengthMs)}; make it longer, as in ${roundsOption(protocol, rounds + Math.ceil(changeMs / gossipMs))}`,
   );
 }
 

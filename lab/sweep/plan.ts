@@ -22,7 +22,7 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { BACKOFF_MS_MIN } from "../../coordinator/policy/restart_policy.ts";
 import { topologyProblem } from "../../lib/gossip/topology.ts";
-import { hasWinner } from "../../robots/protocols/choice.ts";
+import { hasWinner, roundsOption } from "../../robots/protocols/choice.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 import {
   countSources,
@@ -274,7 +274,7 @@ function checkVirtualTimeLimit(scenario: RobotScenario, isDeadlineGiven: boolean
   if (neededMs <= VIRTUAL_MS_MAX) return;
   const limits = hasWinner(scenario)
     ? ", --quiet-period, --timeout, --deadline or --fault-duration"
-    : `, or the rounds, as in --protocol ${scenario.protocol.name}:rounds=50`;
+    : `, or the rounds, as in ${roundsOption(scenario.protocol, 50)}`;
   throw usageError(
     `cannot simulate ${formatThousands(Math.ceil(neededMs / 1000))} s of virtual time: the limit is ${formatThousands(Math.floor(VIRTUAL_MS_MAX / 1000))} s; reduce --gossip-interval${limits}`,
   );

@@ -207,6 +207,44 @@ test("the tutorial's flooding fails under loss, and once repaired wins on real r
   expect(tutorial.isFinished).toBe(true);
 });
 
+/** Follows the averaging tutorial up to its real run. */
+async function expectAverageRepaired(): Promise<Tutorial> {
+  const tutorial = new Tutorial("robots/averaging_tutorial");
+  for (let version = 1; version <= 2; version++) {
+    tutorial.saveFile();
+    await expectOnScreen(tutorial, 0);
+    await expectOnScreen(tutorial, 0);
+  }
+  return tutorial;
+}
+
+test("the tutorial's average is wrong under loss until it is repaired", async () => {
+  expect((await expectAverageRepaired()).nextArgs()[0]).toBe("run");
+});
+
+test("the tutorial's repaired average is right on real robots", LONG, async () => {
+  const tutorial = await expectAverageRepaired();
+  await expectRun(tutorial);
+  expect(tutorial.isFinished).toBe(true);
+});
+
+test("the examples in the guide to observers work", async () => {
+  const guide = new Tutorial("robots/observers");
+  const expectOutput = async (code: number, pattern: RegExp): Promise<void> =>
+    expect(await guide.start().finished).toMatchObject({
+      code,
+      stdout: expect.stringMatching(pattern),
+    });
+  await expectOutput(0, /^error +\S+e-7 /m);
+  await expectOutput(0, /^dead_links +0 .* 0 to 2,\d+/m);
+  await expectOutput(0, /the observer was done/);
+  guide.saveFile();
+  await expectOutput(1, /smallest +\d robots.*decided differently/);
+  await expectOutput(1, /violation reproduced/);
+  await expectOutput(0, /decided/);
+  expect(guide.isFinished).toBe(true);
+});
+
 test.each([
   ["protocols", /hops\.ts:ttl=5:fanout=3[^]*died out in 20 of 20/],
   ["topologies", /6 robots[^]*barbell\.txt \(7 edges\)/],

@@ -227,3 +227,38 @@ describe("a mistake in a protocol", () => {
     expect((await running.finished).code).toBe(130);
   });
 });
+
+describe("an observed run", () => {
+  test("has the same numbers in its summary, JSON, trace and curve, and no secret", async () => {
+    enterTempDirectory();
+    const [text, json, trace] = [
+      await run("--protocol push-sum --curve a.csv"),
+      await run("--protocol push-sum --json"),
+      await run("--protocol push-sum --trace"),
+    ].map(({ stdout }) => stdout);
+    const { error, spread } = JSON.parse(json!).observation.values;
+    expect(readFileSync("a.csv", "utf8")).toContain(`,10,0,${error},${spread}\n`);
+    for (const output of [text, trace]) {
+      expect(output).toContain(error.toExponential(3));
+      expect(output).not.toMatch(/secret|winner|word|knows/);
+    }
+  });
+
+  test.for([
+    ["--protocol push-sum:rounds=3", 3, "not done after 3 rounds"],
+    ["--curve a.csv", 2, "needs a protocol with an observer"],
+    ["--protocol push-sum --curve a.csv --seeds 2", 2, "select a single run"],
+  ] as const)("with %s exits with %i", async ([line, exitCode, message]) => {
+    const { code, stdout, stderr } = await run(line);
+    expect([code, stdout + stderr]).toEqual([exitCode, expect.stringContaining(message)]);
+  });
+
+  test("names an observer that hangs", LONG, async () => {
+    writeProtocol("return { report: () => 1 };");
+    editProtocol("promisesConvergence: true", "observe: () => () => { for (;;); }");
+    expect(await run("--protocol mine.js")).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("its observer has not returned"),
+    });
+  });
+});

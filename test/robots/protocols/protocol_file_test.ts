@@ -140,7 +140,7 @@ describe("the interface", () => {
       "data must be JSON, got a value of type Set",
     ],
     ['robot.send(2, "a", { data: [NaN] })', "data must be JSON, got NaN"],
-    ['robot.send(2, "a", { data: "é".repeat(512) })', "at most 1,024 bytes of JSON, got 1,026"],
+    ['robot.send(2, "a", { data: "é".repeat(32768) })', "at most 65,536 bytes of JSON, got 65,538"],
     ['for (let i = 0; i < 1e5; i++) robot.send(2, "a")', "message storm"],
     ["robot.neighbors.push(3)", "not extensible"],
     ["robot.randomNeighbors()", "needs a non-negative integer"],
@@ -150,8 +150,8 @@ describe("the interface", () => {
     ['new Function("return Math.random()")()', "impossible to replay"],
     ['(0, eval)("Math.random()")', "impossible to replay"],
     ["crypto.randomUUID()", "impossible to replay"],
-    ["new Date()", "count ticks"],
-    ["setTimeout(() => {})", "count ticks"],
+    ["new Date()", "robot.nowMs"],
+    ["setTimeout(() => {})", "robot.nowMs"],
   ])("reports %s with its line", (statement, problem) => {
     const robot = robotsOf(fileWith(`return { onTick() { ${statement} }, isIdle: () => false };`))(
       1,

@@ -1,0 +1,241 @@
+/** Tests observed runs in the simulator, from the settings and a real file to the outcome. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+
+import { ROBOT_SHRINKER } from "../../../lab/replay/shrinker.ts";
+import { simulate, type SimulateOptions } from "../../../lab/simulator/simulate.ts";
+import { planSimulation } from "../../../lab/sweep/plan.ts";
+import { curveCsv } from "../../../lib/gossip/observation.ts";
+import { shrink } from "../../../lib/simulation/shrink.ts";
+import { Tally } from "../../../lib/simulation/tally.ts";
+import { compileProtocol } from "../../../robots/protocols/compile.ts";
+import type { SettingValues } from "../../../robots/settings.ts";
+import { driveSync } from "../../support/drive_sync.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
+
+/** Writes a protocol of five rounds. By default, robots report their ticks. `result` is on line 3. */
+function fileWith(result: string, handlers = "", properties = ""): string {
+  const path = join(tempDirectory(), "mine.js");
+  writeFileSync(
+    path,
+    `let state = 0; export default { parameters: { rounds: 5 },
+    start: (robot) => ({ onTick() { state += 1; }, report: () => state, ${handlers} }),
+    observe: (count) => (reports, round, timeMs) => (${result}), ${properties} };`,
+  );
+  return path;
+}
+
+function run(protocol: string, settings: SettingValues = {}, options: SimulateOptions = {}) {
+  const { series, protocolSource } = planSimulation({ protocol, ...settings });
+  const protocolModule = protocolSource && compileProtocol(protocolSource);
+  const outcome = simulate(series.base, { ...options, protocolModule });
+  const { ending, observation } = outcome.result!;
+  return { scenario: series.base, protocolModule, outcome, ending, ...observation! };
+}
+
+describe("an observer", () => {
+  test.for([true, false])(
+    "sees a round after its crashes and before its ticks (synchronous: %s)",
+    (synchronous) => {
+      const file = fileWith(
+        "{ ticked: Math.max(...reports.values()), late: round > 2 ? -timeMs : undefined, count }",
+      );
+      const result = run(`${file}:observeEvery=2`, { synchronous, crash: 0.3, crashAtMs: 200 });
+      expect(curveCsv(result).split("\n")).toEqual([
+        "round,time_ms,robots_up,missing_reports,ticked,late,count",
+        "0,0,10,0,0,,10",
+        "2,200,7,0,2,,10",
+        "4,400,7,0,4,-400,10",
+        "5,500,7,0,5,-500,10",
+        "",
+      ]);
+      expect(result).toMatchObject({ survivors: 7, totals: { rounds: 5, timeMs: 500 } });
+    },
+  );
+
+  test("cannot reach a robot through a report or a variable of the file", () => {
+    const file = fileWith(
+      "{ length: reports.get(1).push((state = [0, 0])) }",
+      "onTick() {}, report: () => (state ||= [])",
+    );
+    expect(run(file).values).toEqual({ length: 1 });
+  });
+
+  test("does not change the trace", () => {
+    const [often, rarely] = [1, 7].map((step) => run(`cyclon:rounds=9:observeEvery=${step}`));
+    expect(often!.outcome.traceHash).toBe(rarely!.outcome.traceHash);
+  });
+
+  test.for([
+    ["{}", {}, "measured", 5],
+    ["{ done: round >= 2 }", {}, "measured", 2],
+    ["{ done: true }", { crash: 0.1, crashAtMs: 300 }, "measured", 4],
+    ["{ done: false }", {}, "timed-out", 5],
+    ["{ done: round === 3, violation: round === 3 && 'bad' }", {}, "failed", 3],
+    ["{ ratio: round / round }", { robots: 1 }, "measured", 5],
+  ] as const)(
+    "that returns %s with %j ends as %s in round %i",
+    ([result, settings, kind, round]) => {
+      const { ending, curve, outcome } = run(fileWith(result), settings);
+      expect([ending.kind, curve.at(-1)!.round]).toEqual([kind, round]);
+      expect(outcome.violations.map(({ what }) => what)).toEqual(kind === "failed" ? ["bad"] : []);
+    },
+  );
+
+  test("is not called while no robot is up", () => {
+    const faults = '{"rules":[{"kind":"late-start","delayMs":150}]}';
+    const { curve } = run(fileWith("{ up: reports.size }"), { faults });
+    expect(curve.slice(1, 3).map(({ values }) => values)).toEqual([{}, { up: 10 }]);
+  });
+
+  test("gives the same run whether or not the robots share a state object", () => {
+    const settings = { robots: 30, loss: 0.1, killEveryMs: 100 };
+    const [a, b] = [true, false].map(
+      (sharedState) => run("cyclon:rounds=20", settings, { sharedState }).outcome,
+    );
+    expect(a).toEqual({ ...b, violations: [] });
+  });
+});
+
+describe("a robot", () => {
+  test("reads the number of robots and the time, also after a restart", () => {
+    const file = fileWith(
+      "{ least: Math.min(...reports.values()) }",
+      "report: () => robot.nowMs + robot.robotCount",
+    );
+    const { values, outcome } = run(`${file}:rounds=20`, { killEveryMs: 200 });
+    expect(outcome.generations).toBeGreaterThan(10);
+    expect(values).toEqual({ least: 2010 });
+  });
+
+  test("reaches a robot that is not its neighbor only in an overlay", () => {
+    const handlers = `onTick() { if (robot.id > 1) robot.send(1, "table", { data: "x".repeat(65534) }); }, onMessage() { state += 1; }`;
+    const runWith = (properties: string) =>
+      run(fileWith("{ received: reports.get(1) }", handlers, properties), {
+        topology: "ring",
+        synchronous: true,
+      });
+    expect(runWith("overlay: true").values).toEqual({ received: 45 });
+    expect(() => runWith("")).toThrow("not among its neighbors");
+  });
+
+  test("keeps ticking after all of its neighbors have crashed", () => {
+    const file = fileWith("{ ticked: Math.min(...reports.values()) }");
+    expect(run(`${file}:rounds=99`, { topology: "line", crash: 0.9 }).values).toEqual({
+      ticked: 99,
+    });
+  });
+});
+
+describe("bad input", () => {
+  test.for([
+    ["reports.get(99).x", /observer of .* failed in round 0: Cannot read .*mine\.js:3\)$/],
+    ["undefined", "must return an object"],
+    ["reports", "got a Map"],
+    ["{ rounds: 1 }", "the name rounds is reserved"],
+    ["{ 'a,b': 1 }", "a name must be"],
+    [
+      "Object.fromEntries([...reports.keys()].map((id) => ['a' + id + round, 1]))",
+      "more than 32 names",
+    ],
+    ["{ a: '1' }", 'round 0: a must be a finite number, or undefined for no value, got "1"'],
+    ["{ a: NaN }", /round 5: a must be .* got NaN/],
+    ["{ a: 1 / (2 - round) }", /round 2: a must be .* got Infinity/],
+    ["{ done: 1 }", "done must be true or false"],
+    ["{ violation: true }", "violation must be a string"],
+  ] as const)("rejects an observer that returns %s", ([result, error]) => {
+    expect(() => run(fileWith(result))).toThrow(error);
+  });
+
+  test.for([
+    ["report: undefined", "must return a report function"],
+    ["report() {}", "report must return a JSON value"],
+    ["report: () => [{ a: new Set() }]", "a report must be JSON, got a value of type Set"],
+    ["report: () => 'x'.repeat(65535)", "at most 65,536 bytes of JSON, got 65,537"],
+    ["report: robot.random", "report must not draw random numbers"],
+    ["report: () => robot.send(2, 'a')", "report must not send"],
+    ["isIdle: () => true", "isIdle has no effect"],
+  ])("rejects the handler %s", ([handlers, error]) => {
+    expect(() => run(fileWith("{}", handlers))).toThrow(error);
+  });
+
+  test("lowers the limit of a report if there are many robots", () => {
+    const file = fileWith("{}", "report: () => 'x'.repeat(40000)");
+    expect(() => run(file, { robots: 2048 })).toThrow("at most 32,768 bytes");
+  });
+
+  test.for<[SettingValues, string]>([
+    [{ secret: "a" }, "cannot use --secret"],
+    [{ quietMs: 0 }, "cannot use --quiet-period"],
+    [{ waitForAll: true }, "cannot use --wait-for-all"],
+    [{ words: 2 }, "it spreads no words"],
+    [{ timeoutMs: 9 }, "cyclon:rounds=200"],
+    [{ crash: 0.5, crashAtMs: 10_000 }, "the run ends at 10 s"],
+    [{ faults: '{"rules":[{"kind":"write-error","rate":1}]}' }, "the fault write-error"],
+    [{ gossipMs: 60_000 }, "of virtual time"],
+    [{ protocol: "cyclon:rounds=0" }, "rounds must be a positive integer"],
+    [{ protocol: "cyclon:rounds=50001" }, "observeEvery=2"],
+  ])("refuses %j", ([settings, error]) => {
+    expect(() => run("cyclon", settings)).toThrow(error);
+  });
+});
+
+test("shrinks a violation's robots, faults and rounds, and keeps to the same violation", () => {
+  const file = fileWith(
+    "{ violation: round === 3 && (count < 4 ? 'too few' : 'r' + count + ' is late') }",
+  );
+  const { scenario, protocolModule } = run(`${file}:rounds=1000`, { robots: 30, loss: 0.1 });
+  const shrunk = driveSync(shrink(ROBOT_SHRINKER, scenario), (each) =>
+    simulate(each, { protocolModule }),
+  );
+  expect(shrunk).toMatchObject({
+    violation: { what: "r4 is late" },
+    scenario: { plan: { rules: [] }, protocol: { parameters: { rounds: 3 } } },
+  });
+});
+
+test("averages the final values of a sweep exactly, over the runs that have them", () => {
+  const tally = new Tally();
+  for (const value of ["1e300", "-3e-300", "undefined", "-1e300"]) {
+    const { scenario, outcome } = run(fileWith(`{ a: ${value} }`));
+    const part = new Tally();
+    part.add(scenario, outcome);
+    tally.merge(structuredClone(part));
+  }
+  expect(tally.totals.observation).toMatchObject({
+    values: { a: -3e-300 / 3 },
+    ranges: { a: { runs: 3, min: -1e300, max: 1e300 } },
+    totals: { rounds: 5 },
+    curve: [],
+  });
+});
+
+describe("the built-in protocols", () => {
+  test("push-sum takes the 43.3 rounds of an independent round model among 64 robots", () => {
+    let sum = 0;
+    for (let seed = 1; seed <= 30; seed++)
+      sum += run("push-sum", { robots: 64, synchronous: true, seed: String(seed) }).totals!.rounds;
+    expect(Math.abs(sum / 30 - 43.3)).toBeLessThan(1);
+  });
+
+  test("push-sum finds the mean, but agrees on a wrong value under loss", () => {
+    expect(run("push-sum").values["error"]).toBeLessThan(1e-6);
+    const { error, spread } = run("push-sum", { loss: 0.2 }).values;
+    expect([error! > 1e-3, spread! < 1e-6]).toEqual([true, true]);
+  });
+
+  test("Cyclon's observer gives the known values of a ring lattice", () => {
+    const topology = "small-world:degree=4:rewire=0";
+    expect(run("cyclon:rounds=1", { robots: 30, topology }).curve[0]!.values).toEqual({
+      clustering: 0.5,
+      in_degree: 4,
+      in_degree_sd: 0,
+      dead_links: 0,
+    });
+  });
+
+  test("Cyclon names the option that it needs", () => {
+    expect(run("cyclon:rounds=1").notes).toEqual([expect.stringContaining("--robots 500")]);
+  });
+});
