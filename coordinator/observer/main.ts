@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { lastFaultStartMs } from "../../lib/faults/plan_duration.ts";
 import { compileProtocol } from "../../robots/protocols/compile.ts";
 import { ObserverRunner } from "../../robots/protocols/observer.ts";
 import { ProtocolError } from "../../robots/protocols/runner.ts";
@@ -14,7 +15,8 @@ import type { AssembledRound } from "./round_assembler.ts";
 function serve({ config, source, plan }: ObserverSettings): void {
   const { protocol: choice, robots, gossipMs } = config;
   const module = source && compileProtocol(source);
-  const runner = new ObserverRunner({ choice, module, robots, gossipMs, plan });
+  const lastFaultMs = lastFaultStartMs(plan);
+  const runner = new ObserverRunner({ choice, module, robots, gossipMs, lastFaultMs });
   const crashes = new RunCrashes(config);
 
   process.on("message", ({ round, parts }: AssembledRound) => {

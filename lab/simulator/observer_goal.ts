@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { lastFaultStartMs } from "../../lib/faults/plan_duration.ts";
 import { measure } from "../../lib/gossip/measurements.ts";
 import { ObserverRunner } from "../../robots/protocols/observer.ts";
 import { EVENT } from "./events.ts";
@@ -17,7 +18,9 @@ export class ObserverGoal implements RunGoal {
     const { scenario, protocolModule: module } = options;
     this.#world = world;
     this.#options = options;
-    this.#observer = new ObserverRunner({ ...scenario, choice: scenario.protocol, module });
+    const { protocol: choice, robots, gossipMs, plan } = scenario;
+    const lastFaultMs = lastFaultStartMs(plan);
+    this.#observer = new ObserverRunner({ choice, module, robots, gossipMs, lastFaultMs });
   }
 
   start(): void {

@@ -4,8 +4,6 @@
  *
  * @module
  */
-import type { FaultPlan } from "../../lib/faults/plan.ts";
-import { lastFaultStartMs } from "../../lib/faults/plan_duration.ts";
 import { formatThousands, pluralize, quote } from "../../lib/format.ts";
 import {
   CURVE_COLUMNS,
@@ -51,13 +49,12 @@ export interface ObserverRunnerOptions {
   readonly module?: ProtocolModule | undefined;
   readonly robots: number;
   readonly gossipMs: number;
-  /** The initial fault plan. `done` does not end the run before all of its rules have started. */
-  readonly plan: FaultPlan;
+  /** The time by which all planned faults have started, or 0. `done` counts only after it. */
+  readonly lastFaultMs: number;
 }
 
 export class ObserverRunner {
   readonly #options: ObserverRunnerOptions;
-  readonly #lastFaultMs: number;
   readonly #curve: ObservedRound[] = [];
   /** Maps each name to whether it has had a value. */
   readonly #names = new Map<string, boolean>();
@@ -73,7 +70,6 @@ export class ObserverRunner {
   /** Runs none of the protocol's code. Only {@linkcode observe} does. */
   constructor(options: ObserverRunnerOptions) {
     this.#options = options;
-    this.#lastFaultMs = lastFaultStartMs(options.plan);
   }
 
   /** The round whose reports {@linkcode observe} expects, or `undefined` once the run has ended. */
@@ -156,8 +152,9 @@ export class ObserverRunner {
       const reason = `the observer found a violation in ${roundText}${mark}: ${this.#violation}`;
       return { kind: "failed", reason };
     }
-    const isLast = nextObservedRound(this.#options.choice, round) === undefined;
-    const awaitsFault = this.#lastFaultMs > 0 && timeMs <= this.#lastFaultMs;
+    const { choice, lastFaultMs } = this.#options;
+    const isLast = nextObservedRound(choice, round) === undefined;
+    const awaitsFault = lastFaultMs > 0 && timeMs <= lastFaultMs;
     if (isDone && (isLast || (!awaitsFault && missingReports === 0)))
       return { kind: "measured", reason: `the observer was done in ${roundText}` };
     this.#wasDoneBeforeFault ||= isDone && awaitsFault;
