@@ -14,6 +14,10 @@ import { type JobScenario, REDIS } from "./scenario.ts";
 export class AttemptInvariants {
   /** The keys that contained a word of the secret when the observer last searched for one. */
   keysWithWords: readonly string[] = [];
+  /** The times that a coordinator has attached to an observed run. Each may cost an attempt. */
+  lostObservers = 0;
+  /** Whether an observer has reached its last round. */
+  isMeasured = false;
   readonly #sim: Simulation;
   /** The time from which faults may make the clocks jump or drift. */
   readonly #clockFaultsFromMs: number;
@@ -38,8 +42,13 @@ export class AttemptInvariants {
     return new Set(this.#seeds.values()).size;
   }
 
-  get hasWinner(): boolean {
-    return this.#winners.size > 0;
+  get hasSucceeded(): boolean {
+    return this.#winners.size > 0 || this.isMeasured;
+  }
+
+  /** The number of attempts that may have been lost. */
+  get lossCount(): number {
+    return this.crashCount() + this.lostObservers;
   }
 
   /** Notices a crash of Redis. It must be called more often than Redis can restart. */
@@ -74,7 +83,7 @@ export class AttemptInvariants {
     if (!id || !seed) return;
     this.#seeds.set(id, seed);
     assert.ok(
-      this.#seenCount(seed) <= 1 + this.crashCount(),
+      this.#seenCount(seed) <= 1 + this.lossCount,
       "a new attempt has started without a restart of Redis",
     );
   }
@@ -96,12 +105,15 @@ export class AttemptInvariants {
     this.#sim.count("lost attempts", attempts - 1);
     this.#sim.count("attempts that the observer missed", attempts - seenCount);
     return {
-      ending:
-        ending.kind === "won" &&
-        this.#winners
-          .entries()
-          .some(([id, robot]) => robot === ending.winner && (this.#seeds.get(id) ?? seed) === seed),
-      attempts: seenCount <= attempts && attempts <= 1 + this.crashCount(),
+      ending: this.isMeasured
+        ? ending.kind === "measured"
+        : ending.kind === "won" &&
+          this.#winners
+            .entries()
+            .some(
+              ([id, robot]) => robot === ending.winner && (this.#seeds.get(id) ?? seed) === seed,
+            ),
+      attempts: seenCount <= attempts && attempts <= 1 + this.lossCount,
       lostAttempts: lostAttempts.length === attempts - 1,
     };
   }

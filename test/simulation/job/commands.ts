@@ -12,6 +12,7 @@ import { parse } from "yaml";
 import { ROOT } from "../../../tools/entries.ts";
 import { containerOf, IMAGE_ENVIRONMENT, type Variables } from "../../support/compose.ts";
 import { COORDINATOR, type JobScenario, REDIS, RUN, SECRET } from "./scenario.ts";
+import { CENSUS } from "./installation.ts";
 
 /** The arguments and environment of `hearsay`. */
 export interface MachineCommand {
@@ -31,11 +32,15 @@ const KUBERNETES = {
 
 export const STOP_COMMAND: MachineCommand = { args: ["stop", RUN], env: COMMON };
 
-/** Returns the command of each machine. */
-export function commandsOf(scenario: JobScenario): Map<string, MachineCommand> {
+/** Returns the command of each machine. @param directory The installed package. */
+export function commandsOf(scenario: JobScenario, directory: string): Map<string, MachineCommand> {
   const commands = { shell: inShell, compose: inCompose, kubernetes: inKubernetes };
-  const [host, coordinator] = commands[scenario.platform](scenario);
-  const hosts = scenario.hosts.map((name) => [name, host] as const);
+  const [host, coordinator] = commands[scenario.platform](scenario).map((command) => {
+    if (scenario.observedRounds === undefined) return command!;
+    const protocol = `${join(directory, CENSUS)}:rounds=${scenario.observedRounds}`;
+    return { ...command!, env: { ...command!.env, HEARSAY_PROTOCOL: protocol } };
+  });
+  const hosts = scenario.hosts.map((name) => [name, host!] as const);
   return new Map(coordinator ? [[COORDINATOR, coordinator], ...hosts] : hosts);
 }
 
@@ -43,7 +48,8 @@ type Commands = [host: MachineCommand, coordinator?: MachineCommand];
 
 function inShell(scenario: JobScenario): Commands {
   const { hostedGroupCount, robotsPerProcess, isCoordinatorReplaced } = scenario;
-  const run = `run --run ${RUN} --out out.txt --wait 10m --hosted ${hostedGroupCount * robotsPerProcess}`;
+  const out = scenario.observedRounds ? "" : " --out out.txt";
+  const run = `run --run ${RUN}${out} --wait 10m --hosted ${hostedGroupCount * robotsPerProcess}`;
   return [
     { args: ["host", RUN, isCoordinatorReplaced ? "--repeat" : "--wait=10m"], env: COMMON },
     {
@@ -77,11 +83,13 @@ function settingsOf(scenario: JobScenario): Variables {
   const { groupCount, robotsPerProcess, quietMs, isCoordinatorReplaced } = scenario;
   return {
     HEARSAY_JSON: "1",
-    HEARSAY_SECRET: SECRET,
     HEARSAY_ROBOTS: String(groupCount * robotsPerProcess),
-    HEARSAY_QUIET_PERIOD: `${quietMs}ms`,
     ...(robotsPerProcess > 1 && { HEARSAY_ROBOTS_PER_PROCESS: String(robotsPerProcess) }),
-    ...(!scenario.isSecretHidden && { HEARSAY_SHOW_SECRET: "1" }),
+    ...(!scenario.observedRounds && {
+      HEARSAY_SECRET: SECRET,
+      HEARSAY_QUIET_PERIOD: `${quietMs}ms`,
+      ...(!scenario.isSecretHidden && { HEARSAY_SHOW_SECRET: "1" }),
+    }),
     // The default limit leaves too little time for several restarts within a long quiet period. A
     // replacement reads a fixed deadline from the clock of Redis, which faults can set hours ahead.
     ...((quietMs > 10_000 || scenario.platform === "kubernetes") && {

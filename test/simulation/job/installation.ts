@@ -27,11 +27,15 @@ const CACHE = join(ROOT, ".cache/job");
 /** The files that the package has besides dist/, and that the command reads. */
 const FILES = ["package.json", "bin/hearsay.mjs", "bin/runtime.mjs"];
 
+/** The protocol of observed runs. It is copied with the package, which every machine can read. */
+export const CENSUS = "test/simulation/job/census.mjs";
+
 /** Everything that the main job is built from. */
 const SOURCES = [
   "{cli,coordinator,lib,proto,redis_server,robots,ui}/**/*.*",
   "package-lock.json",
   ...FILES,
+  CENSUS,
 ];
 
 /**
@@ -45,6 +49,13 @@ const SERVICE_DNS: Edit = {
     const lookup = (name) => Promise.all(process.env["DNS_" + name].split(",").map((each) => dns.lookup(each)));`,
 };
 
+/** A simulated program cannot create the context in which a protocol file gets its time limit. */
+const NO_LOAD_TIMEOUT: Edit = {
+  file: "robots/protocols/compile.js",
+  find: 'runInNewContext("choose()",',
+  replace: "choose(",
+};
+
 /** Age at which the build of other sources is removed. No sweep that uses it runs this long. */
 const STALE_MS = 24 * 3_600_000;
 
@@ -54,7 +65,9 @@ const STALE_MS = 24 * 3_600_000;
  * @param edits Changes to the compiled files below dist/, which inject a bug.
  */
 export async function installJob(edits: readonly Edit[] = []): Promise<string> {
-  const hash = createHash("sha256").update(JSON.stringify([SERVICE_DNS, ...edits]));
+  const hash = createHash("sha256").update(
+    JSON.stringify([SERVICE_DNS, NO_LOAD_TIMEOUT, ...edits]),
+  );
   for (const path of findFiles(SOURCES).sort()) hash.update(readFileSync(join(ROOT, path)));
   const directory = join(CACHE, hash.digest("hex").slice(0, 16));
   if (existsSync(directory)) return directory;
@@ -70,10 +83,10 @@ export async function installJob(edits: readonly Edit[] = []): Promise<string> {
 }
 
 async function build(root: string): Promise<void> {
-  for (const path of FILES) cpSync(join(ROOT, path), join(root, path));
+  for (const path of [...FILES, CENSUS]) cpSync(join(ROOT, path), join(root, path));
   buildModules(join(root, "dist"));
   await bundleBullmq(join(root, "dist"));
-  applyEdits(root, [SERVICE_DNS]);
+  applyEdits(root, [SERVICE_DNS, NO_LOAD_TIMEOUT]);
 }
 
 async function mutate(root: string, edits: readonly Edit[]): Promise<void> {

@@ -25,6 +25,7 @@ import {
   type UserAction,
 } from "./scenario.ts";
 import { winnerOf } from "../../support/winner.ts";
+import { checkCurve } from "./observed.ts";
 
 /** A robot process that is alive, even if it is frozen. */
 export interface RobotProcess extends ChildSettings {
@@ -101,6 +102,12 @@ export class JobInvariants {
   #attemptFromMs = 0;
   /** Whether a command has been killed or restarted since the first win. */
   #isEndingDisturbed = false;
+  /** Whether robots of the latest attempt were running when a coordinator last attached. */
+  #hasInheritedRobots = false;
+  /** The time at which a robot process was last started. */
+  #spawnedAtMs = -1;
+  /** Whether a coordinator has said that a host is gone. */
+  #hasLostHost = false;
 
   constructor(sim: Simulation, scenario: JobScenario) {
     this.attempts = new AttemptInvariants(sim, scenario);
@@ -135,7 +142,7 @@ export class JobInvariants {
   request(action: UserAction): () => void {
     const atMs = this.#sim.nowMs();
     this.#request = { action, atMs };
-    if (this.#writers.size === 0) this.#endingFromMs = atMs;
+    if (this.#writers.size === 0 && !this.attempts.isMeasured) this.#endingFromMs = atMs;
     return () => void (this.#request = { action, atMs, doneAtMs: this.#sim.nowMs() });
   }
 
@@ -170,10 +177,12 @@ export class JobInvariants {
     const entry = JSON.parse(line) as LogEntry;
     const { event, robot } = entry;
     assert.ok(event !== "robot-stderr", `${robot} has crashed: ${line}`);
+    assert.ok(event !== "observer-stderr", `the observer has crashed: ${line}`);
     if (event === undefined) this.#onSummary(host, entry as unknown as RunResult);
     else if (event === "robot-spawned") this.#onSpawn(entry);
     else if (event === "winner") this.#onWin(host, entry);
     else if (event === "written") this.#onWrite(host, entry);
+    else if (event === "observation-ended") this.#onObservationEnd(host, line);
     else if (event === "host-started") this.#onHostStart(host);
     else if (event.startsWith("robot-")) this.#robotEvents.get(host)?.push(`${robot} ${event}`);
     else if ("files" in entry) this.#onReport(host, entry as unknown as MachineReport);
@@ -182,7 +191,7 @@ export class JobInvariants {
 
   /** Checks that the robots run exactly once, evenly spread, and undisturbed, once faults are over. */
   checkSupervision(): void {
-    const isRunning = !this.attempts.hasWinner && !this.hasEnded && this.#request === undefined;
+    const isRunning = !this.attempts.hasSucceeded && !this.hasEnded && this.#request === undefined;
     // On slow links, an election and the setup of an attempt alone take most of the recovery time.
     const steadyMs = Math.min(this.calmMs, this.#sim.nowMs() - this.#attemptFromMs);
     if (steadyMs < RECOVERY_MS || !isRunning) return void (this.#settled = undefined);
@@ -205,6 +214,8 @@ export class JobInvariants {
       placement === (this.#settled ??= placement),
       `a healthy robot was restarted: ${this.#settled} became ${placement}`,
     );
+    // A robot that moved would lose the state that is being observed.
+    if (this.#scenario.observedRounds) return;
     const loads = hosts
       .filter((name) => !this.#isFailing(name))
       .map((name) => robots.filter(({ host }) => host === name).length);
@@ -226,7 +237,8 @@ export class JobInvariants {
       messages.find((line) => line.includes("the run failed")) ?? messages.at(-1) ?? "";
     // Under Compose, `#checkHostExit` checks the exit codes.
     const code = this.#exitCodes.get(COORDINATOR);
-    if (code === undefined ? !summary?.result.copy : code !== 0)
+    const hasResult = summary?.result.copy || summary?.result.ending.kind === "measured";
+    if (code === undefined ? !hasResult : code !== 0)
       return assert.ok(
         this.#mayFail(code, message),
         `the coordinator exits with ${code ?? "no result"}: ${message}`,
@@ -239,6 +251,7 @@ export class JobInvariants {
     for (const verdicts of [this.attempts.judge(summary.result), this.#judge(summary)])
       for (const [field, isTrue] of Object.entries(verdicts))
         assert.ok(isTrue, `${field} is untrue in the summary ${JSON.stringify(summary.result)}`);
+    if (this.#scenario.observedRounds) this.#checkObservation(summary.result);
   }
 
   /**
@@ -269,14 +282,31 @@ export class JobInvariants {
     this.#sim.count("runs that may leave hidden words");
   }
 
+  #checkObservation({ observation, robotsAbsentAtStart, restarts, down }: RunResult): void {
+    const { attempts } = this;
+    assert.ok(observation, "the summary has no observation");
+    this.#sim.count(
+      "marked rounds",
+      observation.curve.filter((row) => row.missingReports > 0).length,
+    );
+    checkCurve(observation, this.#scenario, {
+      hasLostHost: this.#hasLostHost,
+      hasLostRobot: robotsAbsentAtStart + restarts + down.length > 0,
+      mayLackRows: attempts.lostObservers > 0 && attempts.crashCount(this.#endingFromMs) > 0,
+    });
+  }
+
   /** A container of Compose exits with the run's exit code, and any other host with 0. */
   #checkHostExit(host: string, code: number, isFinished: boolean): void {
     const message = `the host ${host} exits with ${code}`;
     if (this.#scenario.platform !== "compose") return assert.ok(code === 0, message);
     if (code === 0)
-      return assert.ok(this.#writers.size > 0, `${message}, but no robot has written the file`);
+      return assert.ok(
+        this.#writers.size > 0 || this.attempts.isMeasured,
+        `${message}, but no robot has written the file`,
+      );
     const wasRestarted = !isFinished && (code === 130 || code === 143);
-    const hasFailed = this.#request !== undefined || this.attempts.crashCount() >= ATTEMPTS_MAX;
+    const hasFailed = this.#request !== undefined || this.attempts.lossCount >= ATTEMPTS_MAX;
     // A container cannot report an outcome that Redis has lost before it was read.
     const isUnknown =
       code === 1 && this.#summary !== undefined && this.attempts.crashCount(this.#endingFromMs) > 0;
@@ -291,9 +321,7 @@ export class JobInvariants {
     // After a win, Ctrl-C can still cancel the wait for a Redis that is to keep the results.
     if (action === "ctrl-c" && message.includes("cannot keep the results")) return true;
     if (action !== undefined) return code === undefined || /interrupted|stopped/.test(message);
-    return (
-      this.attempts.crashCount() >= ATTEMPTS_MAX && message.includes(`${ATTEMPTS_MAX} attempts`)
-    );
+    return this.attempts.lossCount >= ATTEMPTS_MAX && message.includes(`${ATTEMPTS_MAX} attempts`);
   }
 
   /** Returns whether each field of the summary is true. Redis can lose events, so counts have a range. */
@@ -317,12 +345,17 @@ export class JobInvariants {
     const hosts = result.host === null ? writers : [result.host];
     return {
       attempts: this.#coordinators.size > 1 || result.attempts === 1 + announcements.length,
-      claims: result.claims === 1,
-      host: result.host === null ? countShown(/ wrote /) === 0 : writers.includes(result.host),
-      file: hosts.some((host) => String(result.file) in this.#files.get(host)!),
-      copy: String(result.copy) in this.#files.get(coordinator)!,
-      sha256: result.sha256 === SECRET_SHA256,
-      bytes: result.bytes === SECRET.length,
+      ...(this.#scenario.observedRounds
+        ? { claims: result.claims === 0, copy: result.copy === null }
+        : {
+            claims: result.claims === 1,
+            host:
+              result.host === null ? countShown(/ wrote /) === 0 : writers.includes(result.host),
+            file: hosts.some((host) => String(result.file) in this.#files.get(host)!),
+            copy: String(result.copy) in this.#files.get(coordinator)!,
+            sha256: result.sha256 === SECRET_SHA256,
+            bytes: result.bytes === SECRET.length,
+          }),
       robots: result.robots === groupCount * robotsPerProcess,
       robotsComplete: isBetween(
         0,
@@ -353,6 +386,11 @@ export class JobInvariants {
     assert.doesNotMatch(line, /^\s+at |unexpected error/, `${host} has crashed: ${line}`);
     this.findCoordinators();
     this.#messages.get(host)?.push(line);
+    this.#hasLostHost ||= line.includes("host is gone");
+    if (this.#scenario.observedRounds && line.includes("attached to run")) {
+      this.attempts.lostObservers += 1;
+      this.#hasInheritedRobots = this.#spawnedAtMs > this.#attemptFromMs;
+    }
     const isNextAttempt = line.includes("starting attempt");
     if (!isNextAttempt && !/ seed \w+, /.test(line)) return undefined;
     assert.ok(!this.#isEndedByUser, `the run goes on after the user has ended it: ${line}`);
@@ -379,17 +417,32 @@ export class JobInvariants {
     this.#endingFromMs = this.#sim.nowMs();
   }
 
+  #onObservationEnd(host: string, line: string): void {
+    const origin = this.#messages
+      .get(host)
+      ?.findLast((each) => /attached to run|starting attempt/.test(each));
+    assert.ok(
+      !origin?.includes("attached") || !this.#hasInheritedRobots,
+      "an attempt goes on with another observer",
+    );
+    assert.match(line, /"cause":"measured"/);
+    assert.ok(!this.#isEndedByUser, `the run goes on after the user has ended it: ${line}`);
+    this.attempts.isMeasured = true;
+    this.#endingFromMs = this.#sim.nowMs();
+  }
+
   #onHostStart(host: string): void {
     this.joinedHosts.set(host, this.#attemptFromMs);
     this.#robotEvents.set(host, []);
   }
 
   #onSpawn({ robot, generation }: LogEntry): void {
+    this.#spawnedAtMs = this.#sim.nowMs();
     for (const each of this.robots())
       this.#runIds.set(`${each.host}/${each.robot}/${each.generation}`, each.runId);
     this.#generations.set(robot, Math.max(generation, this.#generations.get(robot) ?? 0));
     assert.ok(
-      !this.areRobotsSpared || this.attempts.hasWinner,
+      !this.areRobotsSpared || this.attempts.hasSucceeded,
       `the healthy robot ${robot} was restarted`,
     );
     assert.ok(
@@ -399,6 +452,7 @@ export class JobInvariants {
   }
 
   #onWin(host: string, { robot, generation, winner }: LogEntry): void {
+    assert.ok(!this.#scenario.observedRounds, `${winner} wins an observed run`);
     assert.ok(
       !this.#scenario.crashStop?.robots.includes(winner),
       `${winner} wins, but is no survivor`,
@@ -423,7 +477,7 @@ export class JobInvariants {
       this.#exitCodes.set(host, code!);
       if (this.hasEnded) this.disturb(0);
     }
-    if (!isFinished) this.#isEndingDisturbed ||= this.attempts.hasWinner;
+    if (!isFinished) this.#isEndingDisturbed ||= this.attempts.hasSucceeded;
   }
 }
 

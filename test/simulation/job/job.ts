@@ -84,6 +84,7 @@ class JobRun {
     const { faults, platform } = this.#scenario;
     sim.count(`runs on ${platform}`);
     if (this.#scenario.crashStop) sim.count("runs with permanent crashes");
+    if (this.#scenario.observedRounds) sim.count("observed runs");
     const watching = setInterval(() => invariants.attempts.watchRedis(), REDIS_CHECK_INTERVAL_MS);
     await this.#start();
     this.#begin("boot", REDIS);
@@ -118,7 +119,7 @@ class JobRun {
       args: [REDIS, RUN, ...SECRET.split(" ").filter((word) => word.length > 4)],
       onOutput: (line) => this.#invariants.attempts.onObservation(JSON.parse(line) as Observation),
     });
-    for (const [name, command] of commandsOf(this.#scenario))
+    for (const [name, command] of commandsOf(this.#scenario, this.#directory))
       await this.#boot(name, command, (line) => this.#onOutput(name, line));
     for (const [name, latencyMs] of Object.entries(latenciesMs)) {
       sim.setLatency(latencyMs, name, REDIS);
@@ -175,7 +176,9 @@ class JobRun {
     // The other processes of a container end with its command.
     if (event === "command-exited" && this.#scenario.platform !== "shell")
       for (const { pid } of this.#sim.processes(host).slice(1)) this.#sim.kill(host, pid);
-    this.#begin(event, host);
+    // The end of an observation takes the place of both steps of a win.
+    const phases = event === "observation-ended" ? ["winner", "written"] : [event];
+    for (const phase of phases) this.#begin(phase, host);
   }
 
   /** Schedules the incidents of a phase that has begun on `host`. */

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Edit } from "../mutants/mutant.ts";
-import { drawCrashStop, drawSingleFailover, type Focus } from "./scenario.ts";
+import { drawCrashStop, drawObserved, drawSingleFailover, type Focus } from "./scenario.ts";
 
 export interface JobMutant {
   readonly name: string;
@@ -24,9 +24,50 @@ const WINNER_KEY = "robots/redis/winner_key.js";
 const CONNECT = "robots/redis/connect.js";
 const RUN_STORE = "robots/redis/run_store.js";
 const SUPERVISOR = "coordinator/host/supervisor.js";
+const ASSEMBLER = "coordinator/observer/round_assembler.js";
+const ACTIVE_ATTEMPT = "coordinator/lifecycle/active_attempt.js";
 const HOSTED_ROBOTS = "coordinator/policy/hosted_robots.js";
 
 export const JOB_MUTANTS: readonly JobMutant[] = [
+  {
+    name: "replacement_continues_observation",
+    edits: [
+      {
+        file: ACTIVE_ATTEMPT,
+        find: "store.abandon()",
+        replace:
+          "void (this.#observation = createObservation(this.context, this.faults, this.monitor))",
+      },
+    ],
+    violation: /goes on with another observer/,
+    focus: drawObserved,
+  },
+  {
+    name: "stand_ins_not_marked",
+    edits: [{ file: ASSEMBLER, find: "snapshot.round !== round ||", replace: "" }],
+    violation: /old reports is not marked/,
+    focus: drawObserved,
+  },
+  {
+    name: "silent_robot_counts_as_down",
+    edits: [{ file: ASSEMBLER, find: '"wait" : last', replace: '"wait" : "down"' }],
+    violation: /looks like a crash/,
+    focus: drawObserved,
+  },
+  {
+    // Only a replaced coordinator may give up an attempt that Redis still has.
+    name: "first_coordinator_abandons_attempt",
+    edits: [
+      {
+        file: MONITOR,
+        find: 'run?.state === "lost"',
+        replace:
+          '(this.tally.curve.length > 5 && this.#context.lostAttempts.length === 0) || run?.state === "lost"',
+      },
+    ],
+    violation: /without a restart of Redis/,
+    focus: drawObserved,
+  },
   {
     name: "crashed_robot_is_restarted",
     edits: [
@@ -68,7 +109,7 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
     edits: [
       { file: MONITOR, find: "this.#win ??= run.end.win", replace: "" },
       {
-        file: "coordinator/lifecycle/active_attempt.js",
+        file: ACTIVE_ATTEMPT,
         find: "termination.retry(() => this.storeOutcome())",
         replace: "Promise.resolve()",
       },

@@ -62,6 +62,8 @@ export interface JobScenario {
   readonly isSecretHidden: boolean;
   /** The robots that crash for good, and when. Only the first process has no survivor. */
   readonly crashStop?: { readonly robots: readonly string[]; readonly afterMs: number };
+  /** The length of a run that has an observer, and so no secret or quiet period. */
+  readonly observedRounds?: number;
   /** Further variables for `hearsay run`. */
   readonly settings: Readonly<Record<string, string>>;
   /** The time from a machine's boot to the start of its command. @default 0 */
@@ -92,6 +94,7 @@ const HARMLESS_STALL_MS_MAX = 1500;
 
 /** Draws a scenario. Most concentrate on a weak spot, which a random mix rarely reaches. */
 export function drawScenario(random: Random, focus?: Focus): JobScenario {
+  const mayBeObserved = focus === undefined;
   focus ??= pick<Focus>(random, [
     drawMix,
     drawMix,
@@ -109,8 +112,26 @@ export function drawScenario(random: Random, focus?: Focus): JobScenario {
   const drawn = focus(random);
   // Compression would hide words from the observer.
   const redisConfig = { hz: pick(random, [10, 100]), rdbcompression: "no" };
-  const scenario = random() < 0.25 ? withCrashStop(drawn, random) : drawn;
+  const crashing = random() < 0.25 ? withCrashStop(drawn, random) : drawn;
+  const scenario = mayBeObserved && random() < 0.25 ? withObserver(crashing) : crashing;
   return { ...scenario, redisConfig: { ...redisConfig, ...scenario.redisConfig } };
+}
+
+/** Draws any scenario as an observed run. */
+export function drawObserved(random: Random): JobScenario {
+  return withObserver(drawScenario(random));
+}
+
+/** Replaces the quiet period with an observation that is as long, and outlasts any permanent crash. */
+function withObserver(scenario: JobScenario): JobScenario {
+  const interval = scenario.settings["HEARSAY_GOSSIP_INTERVAL"]!;
+  const observedRounds = Math.max(scenario.quietMs, 4000) / parseInt(interval, 10);
+  return {
+    ...scenario,
+    observedRounds,
+    isSecretHidden: false,
+    settings: { HEARSAY_GOSSIP_INTERVAL: interval },
+  };
 }
 
 /** Draws any deployment with permanent crashes. */
