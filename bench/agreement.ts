@@ -47,7 +47,7 @@ function agreement(part: string, size: string, layout: string): Benchmark {
           const results = [];
           for (let seed = 1; seed <= runs; seed++) {
             progress(`${label}, run ${seed}`);
-            results.push(await realRun(redisUrl, [...options, `--seed=${seed}`]));
+            results.push(await realRun(redisUrl, [...options, "--wait-for-all", `--seed=${seed}`]));
           }
           const real = mean(results.map((result) => result.measurements!.all!.rounds));
           const overloaded = results.filter(({ overload }) => overload !== null).length;

@@ -24,17 +24,11 @@ export async function hearsayJson<Result>(args: readonly string[]): Promise<Resu
   }
 }
 
-/** Runs real robots until all have the secret, and discards their files. */
+/** Runs real robots, and discards their files. */
 export async function realRun(redisUrl: string, options: readonly string[]): Promise<RunResult> {
   const directory = await mkdtemp(join(tmpdir(), "hearsay-bench-"));
   try {
-    return await hearsayJson([
-      "run",
-      "--wait-for-all",
-      `--runs-dir=${directory}`,
-      `--redis=${redisUrl}`,
-      ...options,
-    ]);
+    return await hearsayJson(["run", `--runs-dir=${directory}`, `--redis=${redisUrl}`, ...options]);
   } finally {
     await rm(directory, { recursive: true, force: true });
   }

@@ -32,6 +32,7 @@ import { simulator } from "./simulator.ts";
 import { start } from "./start.ts";
 import { transport } from "./transport.ts";
 import { workbench } from "./workbench.ts";
+import { observedGroups, observedProcesses } from "./observed_agreement.ts";
 
 export const BENCHMARKS: readonly Benchmark[] = [
   transport,
@@ -40,6 +41,8 @@ export const BENCHMARKS: readonly Benchmark[] = [
   fileTransfer,
   agreementOfProcesses,
   agreementOfGroups,
+  observedProcesses,
+  observedGroups,
   scaleRuns,
   scaleMillion,
   scaleProcesses,

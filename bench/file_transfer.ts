@@ -74,6 +74,7 @@ async function transfer(
   await writeFile(secretFile, randomBytes(secretBytes));
   try {
     const { convergedMs } = await realRun(link.url, [
+      "--wait-for-all",
       "--loss=0",
       `--robots=${ROBOTS}`,
       `--copies=${COPIES}`,
