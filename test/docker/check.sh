@@ -8,7 +8,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-SECTIONS=(basics verdict supervision election redis_restart robots_only protocol page host_network scale cluster two_machines simulation)
+SECTIONS=(basics verdict supervision election redis_restart robots_only protocol observed page host_network scale cluster two_machines simulation)
 # Contains every character that is special in a URL, a shell or a Compose file.
 PASSWORD=$'Zx9%41k @:/#?"\'$HOME\\'
 
@@ -279,6 +279,30 @@ protocol() {
   compose restart robot
   wait $!
   expect_winner
+}
+
+observed() {
+  expect_measured() {
+    [ "$(grep -c '"ending":{"kind":"measured"' "$log")" = 1 ] || fail "not exactly one result"
+    grep -Eq '"values":\{"error":[0-9.]+e-[0-9]+,[^}]*\},"curve":\[\{"round":0,' "$log" || fail "the mean is wrong"
+  }
+  has_observed() { [[ "$(redis lrange 'hearsay:{demo}:log' 0 -1)" == *"round 2:"* ]]; }
+  export HEARSAY_PROTOCOL=push-sum:epsilon=1e-9 HEARSAY_JSON=1
+  step "push-sum ends without a winner, and with exit code 0"
+  compose up --scale robot=3 --exit-code-from robot 2>&1 | tee "$log" || fail "the exit code is not 0"
+  expect_measured
+
+  step "a restart of Redis starts a new observation"
+  compose down
+  HEARSAY_GOSSIP_INTERVAL=1s compose up --detach --scale robot=3
+  eventually has_observed
+  docker restart hearsay-redis-1
+  eventually has_exited
+  compose logs robot | tee "$log"
+  expect_measured
+  grep -q "starting attempt 2" "$log" || fail "the new attempt was not reported"
+  [ "$(redis hget 'hearsay:{demo}:run' state)" = measured ] || fail "the state is not measured"
+  [ "$(redis exists 'hearsay:{demo}:winner')" = 0 ] || fail "a robot has claimed the winner key"
 }
 
 page() {

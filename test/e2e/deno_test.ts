@@ -7,7 +7,7 @@ import { ConsumerProject } from "../support/consumer_project.ts";
 import { blocksOf } from "../support/markdown.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 
-it("`deno task start` reconstructs the secret, also with a user's protocol", async () => {
+it("`deno task start` reconstructs the secret, also with a user's protocol, and runs an observer", async () => {
   const project = await ConsumerProject.install("deno@2.9.6");
   onTestFinished(() => project.remove());
   const task = ["task", "--config", join(import.meta.dirname, "../../deno.json"), "start"];
@@ -28,4 +28,15 @@ it("`deno task start` reconstructs the secret, also with a user's protocol", asy
       violationCount: 0,
     });
   }
+  const options = ["--redis", redisUrl(), "--runs-dir", project.directory, "--robots", "3"];
+  const result = await project.run(
+    "npx",
+    "deno",
+    ...task,
+    ...options,
+    "--protocol=push-sum",
+    "--json",
+  );
+  expect(result).toMatchObject({ code: 0 });
+  expect(JSON.parse(result.stdout).observation.values.error).toBeLessThan(1e-3);
 });

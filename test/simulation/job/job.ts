@@ -202,9 +202,14 @@ class JobRun {
     const isMortal = host !== COORDINATOR || this.#scenario.isCoordinatorReplaced;
     const signal = (pid: number | undefined, name: NodeJS.Signals): boolean =>
       pid !== undefined && sim.kill(host, pid, name);
-    const target = ["restart-redis", "failover", "isolate-coordinator", "ctrl-c", "stop"].includes(
-      kind,
-    )
+    const target = [
+      "restart-redis",
+      "failover",
+      "isolate-coordinator",
+      "kill-coordinator",
+      "ctrl-c",
+      "stop",
+    ].includes(kind)
       ? ""
       : ` on ${host}`;
     sim.note(`incident: ${kind}${target}, after ${phase}`);
@@ -222,6 +227,10 @@ class JobRun {
         return;
       case "kill-command":
         return void (isMortal && signal(command, "SIGKILL"));
+      case "kill-coordinator":
+        for (const name of this.#invariants.findCoordinators())
+          sim.kill(name, this.#pidOf(name, "command")!, "SIGKILL");
+        return;
       case "stop-command":
         return void (isMortal && signal(this.#pidOf(host, "init"), "SIGHUP"));
       case "power-cut":

@@ -79,6 +79,64 @@ describe("the default timeout", REQUIRES_SIM_REDIS, () => {
   });
 });
 
+describe("an observed run", REQUIRES_SIM_REDIS, () => {
+  test("outlasts the usual timeout, even between two observations", LONG, async () => {
+    const { ending, observation } = await runWithFault(
+      "--robots 2 --gossip-interval 10s --protocol cyclon:rounds=9:observeEvery=8",
+    );
+    expect(ending.kind).toBe("measured");
+    expect(observation!.curve.map(({ round }) => round)).toEqual([0, 8, 9]);
+  });
+
+  test.for([1, 4])(
+    "counts a slow robot as up, but not a late, killed or crashed one, in groups of %i",
+    async (size) => {
+      const { observation, overload } = await runWithFault(
+        `--robots 4 --robots-per-process ${size} --gossip-interval 1s --protocol cyclon:rounds=8`,
+        { kind: "late-start", robots: ["r1"], delayMs: 1500 },
+        { kind: "slow", robots: ["r2"], delayMs: 5000 },
+        { kind: "power-cut", robots: ["r3"], everyMs: 2500, untilMs: 2500, downMs: 2000 },
+        { kind: "crash-stop", robots: ["r4"], afterMs: 7000 },
+      );
+      const { curve } = observation!;
+      expect(curve.map(({ robotsUp }) => robotsUp).join("")).toBe("334334433");
+      expect(curve.filter(({ missingReports }) => missingReports > 0)).toEqual([]);
+      expect(overload).toContain("could not keep up");
+    },
+  );
+
+  test.for([
+    ["coordinator", "host", /run-overdue/],
+    ["host", "coordinator", /the run failed: timed out .* no robot to observe/],
+  ] as const)("ends if its %s is gone for good", LONG, async ([victim, survivor, message]) => {
+    const directory = await installJob();
+    const commands = {
+      coordinator:
+        "run --run job --robots 2 --hosted 0 --protocol cyclon:rounds=20 --gossip-interval 1s",
+      host: "host job --wait 1m",
+    };
+    await simulate({ shrink: false, out: false }, async (sim) => {
+      let output = "";
+      await sim.redis("redis");
+      for (const [name, command] of Object.entries(commands))
+        await sim.host(name, "./machine_program.ts", {
+          args: [
+            join(directory, "bin/hearsay.mjs"),
+            ...command.split(" "),
+            "--redis=redis://redis",
+          ],
+          readOnly: [directory],
+          onOutput: (line) => void (output += `${line}\n`),
+        });
+      await sim.sleep(5000);
+      sim.powerCut(victim);
+      await sim.sleep(100_000);
+      assert.match(output, message);
+      assert.equal(sim.processes(survivor).length, 1);
+    });
+  });
+});
+
 describe("the main job", REQUIRES_SIM_REDIS, () => {
   test("keeps its guarantees under seeded faults", async () => {
     const options = { seed: FIRST_SEED, seeds: runs(4, 500) };

@@ -40,19 +40,19 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
       },
     ],
     violation: /goes on with another observer/,
-    focus: drawObserved,
+    focus: (random) => drawObserved(random, "kill-coordinator"),
   },
   {
     name: "stand_ins_not_marked",
     edits: [{ file: ASSEMBLER, find: "snapshot.round !== round ||", replace: "" }],
     violation: /old reports is not marked/,
-    focus: drawObserved,
+    focus: (random) => drawObserved(random, "freeze-robot"),
   },
   {
     name: "silent_robot_counts_as_down",
     edits: [{ file: ASSEMBLER, find: '"wait" : last', replace: '"wait" : "down"' }],
     violation: /looks like a crash/,
-    focus: drawObserved,
+    focus: (random) => drawObserved(random, "freeze-robot"),
   },
   {
     // Only a replaced coordinator may give up an attempt that Redis still has.

@@ -42,7 +42,12 @@ const INCIDENT_KINDS = [
 
 /** A fault that is aimed at a phase of the run, which faults at random times would rarely hit. */
 export interface Incident {
-  readonly kind: (typeof INCIDENT_KINDS)[number] | "stall-redis-and-host" | "failover" | UserAction;
+  readonly kind:
+    | (typeof INCIDENT_KINDS)[number]
+    | "stall-redis-and-host"
+    | "kill-coordinator"
+    | "failover"
+    | UserAction;
   readonly phase: Phase;
   /** The time after the first event of the phase. */
   readonly delayMs: number;
@@ -103,6 +108,7 @@ export function drawScenario(random: Random, focus?: Focus): JobScenario {
     drawHarmlessFaults,
     drawTroubledEnding,
     drawLostWin,
+    drawObserved,
     drawLostAttempts,
     drawFailovers,
     drawSingleFailover,
@@ -113,13 +119,32 @@ export function drawScenario(random: Random, focus?: Focus): JobScenario {
   // Compression would hide words from the observer.
   const redisConfig = { hz: pick(random, [10, 100]), rdbcompression: "no" };
   const crashing = random() < 0.25 ? withCrashStop(drawn, random) : drawn;
-  const scenario = mayBeObserved && random() < 0.25 ? withObserver(crashing) : crashing;
+  const scenario = mayBeObserved && random() < 0.2 ? withObserver(crashing) : crashing;
   return { ...scenario, redisConfig: { ...redisConfig, ...scenario.redisConfig } };
 }
 
-/** Draws any scenario as an observed run. */
-export function drawObserved(random: Random): JobScenario {
-  return withObserver(drawScenario(random));
+/** Draws an incident in the middle of an observation. Most others strike before or after it. */
+export function drawObserved(
+  random: Random,
+  kind = pick<Incident["kind"]>(random, [
+    ...INCIDENT_KINDS,
+    "freeze-robot",
+    "kill-coordinator",
+    "kill-coordinator",
+  ]),
+): JobScenario {
+  const mix = drawMix(
+    random,
+    kind === "kill-coordinator" ? pick(random, ["compose", "kubernetes"]) : undefined,
+  );
+  const delayMs = 3000 + randomBelow(random, 3000);
+  const incident: Incident = {
+    kind,
+    phase: "robot-joined",
+    delayMs,
+    forMs: randomBelow(random, INCIDENT_MS_MAX),
+  };
+  return withObserver({ ...mix, quietMs: 8000, incidents: [incident, ...mix.incidents.slice(2)] });
 }
 
 /** Replaces the quiet period with an observation that is as long, and outlasts any permanent crash. */

@@ -1,0 +1,83 @@
+/** Tests which reports a round gets from processes that are silent, dead or restarted. */
+import { expect, test } from "vitest";
+
+import { RoundAssembler } from "../../../coordinator/observer/round_assembler.ts";
+import { robotName } from "../../../lib/ids.ts";
+import type { ReportPart } from "../../../robots/redis/report_streams.ts";
+
+const R1 = robotName(0);
+
+/** Creates an assembler for one process and rounds of 100 ms. A report is the number of its round. */
+function setUp(endMs = Infinity) {
+  const assembler = new RoundAssembler(new Map([[R1, endMs]]), 100);
+  const header = { part: 1, partCount: 1, generation: 1, firstRound: 0, isLate: false };
+  return {
+    assembler,
+    report: (round: number, fields?: Partial<ReportPart>) =>
+      assembler.add(R1, [{ ...header, round, reports: String(round), ...fields }], {
+        atMs: round * 100,
+        waitedMs: 0,
+      }),
+    wait: (waitedMs: number, atMs = 60_000) => assembler.add(R1, [], { atMs, waitedMs }),
+    /** Describes each round, with `?` after a stand-in. */
+    show: (...rounds: number[]) =>
+      rounds.map((round) => {
+        const parts = assembler.assemble(round)?.parts;
+        if (parts === undefined) return "wait";
+        return parts.map(({ json, isStandIn }) => (isStandIn ? `${json}?` : json)).join() || "down";
+      }),
+  };
+}
+
+test("waits once for a silent process, and then lets its last report stand in", () => {
+  const { report, wait, show } = setUp();
+  report(0);
+  wait(2900, 3200);
+  expect(show(0, 1)).toEqual(["0", "wait"]);
+  wait(100, 3200);
+  expect(show(1, 2, 3)).toEqual(["0?", "0?", "wait"]);
+});
+
+test("marks dropped and late rounds, and reads no further ahead than it must", () => {
+  const { assembler, report, show } = setUp();
+  report(0);
+  report(2, { isLate: true });
+  report(3);
+  expect([assembler.awaited(3), assembler.awaited(4)]).toEqual([[], [R1]]);
+  expect(show(1, 2, 3)).toEqual(["0?", "2?", "3"]);
+});
+
+test("leaves a process out only between its death and its restart, and uses no half round", () => {
+  const { assembler, report, show } = setUp();
+  report(0);
+  report(1, { partCount: 2 });
+  assembler.recordExit(R1, 1, 150);
+  for (const part of [1, 2]) report(4, { generation: 2, firstRound: 4, partCount: 2, part });
+  expect(show(1, 2, 3, 4)).toEqual(["0?", "down", "down", "4,4"]);
+});
+
+test("takes back a presumed death when the process reports again", () => {
+  const { assembler, report, wait, show } = setUp();
+  report(0);
+  assembler.recordExit(R1, 1, 50);
+  wait(500);
+  expect(show(1)).toEqual(["down"]);
+  report(2);
+  wait(3000);
+  expect(show(2, 3)).toEqual(["2", "2?"]);
+});
+
+test("waits for the first report, unless the process was absent at time zero", () => {
+  const { assembler, wait, show } = setUp();
+  wait(60_000);
+  expect(show(0)).toEqual(["wait"]);
+  assembler.recordAbsence(R1);
+  expect(show(0)).toEqual(["down"]);
+});
+
+test("does not wait for a process that has crashed for good", () => {
+  const { assembler, report, show } = setUp(100);
+  report(0);
+  expect(show(0, 1)).toEqual(["0", "down"]);
+  expect(assembler.awaited(1)).toEqual([]);
+});

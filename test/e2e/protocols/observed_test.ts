@@ -1,0 +1,228 @@
+/** Tests observers and overlays on real robots. The simulation of the main job adds many faults. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+
+import { curveCsv } from "../../../lib/gossip/observation.ts";
+import { robotId } from "../../../lib/ids.ts";
+import type { RunStore } from "../../../robots/redis/run_store.ts";
+import { eventually } from "../../support/eventually.ts";
+import { skewedClock, startHearsay } from "../../support/hearsay.ts";
+import { redisUrl } from "../../support/redis.ts";
+import { startCluster } from "../../support/redis_topologies.ts";
+import { byTier, LONG } from "../../support/runs.ts";
+import { finish, ONE_WORD, printed, setUp } from "./fixture.ts";
+
+const ONE_GROUP = "--robots 2 --robots-per-process 2";
+
+/** Every robot sends a message of 64 KiB across the ring, and waits for one. */
+const ACROSS = `export default {
+  overlay: true,
+  parameters: { rounds: 3000 },
+  start(robot) {
+    const input = robot.random() + robot.nowMs + robot.robotCount;
+    let got = 0;
+    robot.send(((robot.id + 1) % 4) + 1, "large", { data: "x".repeat(65_534) });
+    return { onMessage: ({ data }) => (got = data.length), report: () => ({ input, got, nowMs: robot.nowMs }) };
+  },
+  observe: () => (reports, round) => {
+    const sum = (key) => [...reports.values()].reduce((total, report) => total + report[key], 0);
+    const order = Number([...reports.keys()].join(""));
+    return { input: sum("input"), order, clock: sum("nowMs") / 4, done: round >= 5 && sum("got") === 4 * 65_534 };
+  },
+};`;
+
+/** Returns the files of a protocol whose observer has `body` on line 2. */
+function observing(body: string, report = "1"): Record<string, string> {
+  return {
+    "p.mjs": `export default { observe: (_, { calls = 0 }) => (reports, round) => {\n${body}\n},
+      start: (robot) => ({ onTick: () => robot.send(robot.neighbors[0], "hi"), report: () => ${report} }) };`,
+  };
+}
+
+function readLog({ redis, keys }: RunStore): Promise<string> {
+  return redis.lrange(keys.log, 0, -1).then((lines) => lines.join("\n"));
+}
+
+async function logged(store: RunStore, text: string): Promise<void> {
+  await eventually(async () => (await readLog(store)).includes(text));
+}
+
+for (const [rows, tier] of byTier([{ size: 2, isCluster: false }], [{ size: 1, isCluster: true }]))
+  test.for(rows)(
+    "hosts with different clocks start as the simulator does: %o",
+    tier,
+    async ({ size, isCluster }) => {
+      const { run, start, name, cwd } = await setUp({ "p.mjs": ACROSS });
+      const redis = `--redis ${isCluster ? (await startCluster()).url : redisUrl()}`;
+      const settings = "--protocol p.mjs --robots 4 --topology ring";
+      const command = `host ${name} ${redis} --wait 5m --hosted 2 --protocol p.mjs --host-name b`;
+      const host = startHearsay(command.split(" "), { cwd, env: skewedClock(3_600_000) });
+      await printed(host, "host-waiting");
+      const result = await finish(
+        run(`${settings} ${redis} --hosted 2 --robots-per-process ${size}`),
+      );
+      expect(result).toMatchObject({
+        ending: { kind: "measured" },
+        claims: 0,
+        file: null,
+        measurements: null,
+      });
+      expect(result.hosts).toHaveLength(2);
+      expect(await host.finished).toMatchObject({ code: 0 });
+      const { curve, values, totals } = result.observation!;
+      expect(totals).toMatchObject({ timeMs: curve.at(-1)!.timeMs, messagesPerRobot: 1 });
+      expect(Math.abs(values["clock"]! - totals!.timeMs)).toBeLessThanOrEqual(1000);
+      await start(`sim ${settings} --seed 1 --curve c.csv`).finished;
+      const simulated = readFileSync(join(cwd, "c.csv"), "utf8");
+      expect(curveCsv(result.observation!).split("\n", 2)).toEqual(simulated.split("\n", 2));
+    },
+  );
+
+test("a robot that restarts before time zero draws the same numbers in start", LONG, async () => {
+  const { run, start, name, store } = await setUp({ "p.mjs": ACROSS });
+  const settings = "--protocol p.mjs --robots 4 --robots-per-process 4";
+  const first = await finish(run(`${settings} --run ${name}-1`));
+  const running = run(`${settings} --hosted 0`);
+  await eventually(async () => (await store.describe()) !== undefined);
+  await store.roster.nextGeneration(robotId("r1-r4"));
+  start(`host ${name} --protocol p.mjs`);
+  expect((await finish(running)).observation!.curve[0]).toEqual(first.observation!.curve[0]);
+});
+
+for (const [rows, tier] of byTier<[body: string, report: string, code: number, reason: RegExp]>(
+  [
+    [
+      "if (round === 2) throw new Error('oops'); return {}",
+      "1",
+      2,
+      /failed in round 2: oops \(p.mjs:2\)$/,
+    ],
+  ],
+  [
+    ["while (round === 2); return {}", "1", 2, /failed in round 2: it did not return/],
+    [
+      "return { violation: round === 2 && 'two leaders' }",
+      "1",
+      1,
+      /violation in round 2.*: two leaders$/,
+    ],
+    ["return { done: false }", "1", 1, /not done after 5 rounds/],
+    ["return {}", "'x'.repeat(70_000)", 2, /failed on r1: a report must be at most/],
+  ],
+))
+  test.for(rows)(
+    "the observer `%s` with the report %s fails with one error",
+    tier,
+    async ([body, report, code, reason]) => {
+      const { run } = await setUp(observing(body, report));
+      const { ending, stderr } = await finish(run(`--protocol p.mjs:rounds=5 ${ONE_GROUP}`), code);
+      expect(ending).toMatchObject({ reason: expect.stringMatching(reason) });
+      expect(stderr.match(/^hearsay: (?!note)/gm)).toHaveLength(1);
+    },
+  );
+
+test("a paused process counts as up, and its rounds are marked", LONG, async () => {
+  const { run } = await setUp();
+  const rules = [{ kind: "pause", robots: ["r2"], everyMs: 500, untilMs: 500, forMs: 5000 }];
+  const running = run(
+    `--protocol cyclon:rounds=70 --robots 2 --faults ${JSON.stringify({ rules })}`,
+  );
+  const { curve } = (await finish(running)).observation!;
+  expect(curve.filter(({ robotsUp }) => robotsUp !== 2)).toEqual([]);
+  expect(curve.filter(({ missingReports }) => missingReports > 0).length).toBeGreaterThan(20);
+});
+
+test("a slow observer adds nothing to the costs", LONG, async () => {
+  const { run } = await setUp(
+    observing(
+      "let x = 0; for (let i = 0; i < 5e7; i++) x += (x + i) ** 0.3; return { x, done: round >= 3 }",
+    ),
+  );
+  const { observation, ticks, restarts } = await finish(run(`--protocol p.mjs ${ONE_GROUP}`));
+  expect(observation!.totals!.rounds).toBeLessThanOrEqual(observation!.curve.length);
+  expect(ticks / 2).toBeGreaterThan(observation!.totals!.rounds);
+  expect(restarts).toBe(0);
+});
+
+test(
+  "reports stay bounded while the coordinator is frozen, and the gap is marked",
+  LONG,
+  async () => {
+    const { run, store } = await setUp(
+      observing("return { up: reports.size }", "'x'.repeat(60_000)"),
+    );
+    const running = run(
+      "--protocol p.mjs:rounds=60 --robots 40 --robots-per-process 40 --ticks timer",
+    );
+    await logged(store, "round 0: up 40");
+    running.process.kill("SIGSTOP");
+    await logged(store, "dropped reports");
+    const key = store.keys.reports(robotId("r1-r40"));
+    expect(await store.redis.memory("USAGE", key, "SAMPLES", 0)).toBeLessThan(40e6);
+    running.process.kill("SIGCONT");
+    const { curve } = (await finish(running)).observation!;
+    expect(curve.map(({ robotsUp }) => robotsUp)).toEqual(Array(61).fill(40));
+    expect(curve.some(({ missingReports }) => missingReports === 40)).toBe(true);
+  },
+);
+
+test.for([
+  ["stop", 1],
+  ["SIGINT", 130],
+] as const)(
+  "a replacement observes anew, and keeps its rounds after %s",
+  LONG,
+  async ([action, code]) => {
+    const { run, start, name, store } = await setUp(observing("return { calls: ++calls }"));
+    const settings = `--protocol p.mjs:rounds=4000 ${ONE_GROUP} --hosted 0`;
+    const host = start(`host ${name} --wait 5m --protocol p.mjs`);
+    const first = run(settings);
+    await logged(store, "round 3: calls 4");
+    first.process.kill("SIGKILL");
+    const second = run(settings);
+    await printed(second, "starting attempt 2");
+    await logged(store, "round 3: calls 4");
+    expect(await readLog(store)).not.toMatch(/word|secret/);
+    if (action === "SIGINT") second.process.kill(action);
+    else start(`stop ${name}`);
+    const { observation, ...result } = await finish(second, code);
+    expect(result).toMatchObject({
+      ending: { kind: "stopped" },
+      lostAttempts: [{ cause: "coordinator-replaced" }],
+    });
+    expect(observation!.curve.length).toBeGreaterThan(3);
+    expect(observation!.curve.at(-1)).toMatchObject({
+      robotsUp: 2,
+      values: { calls: observation!.curve.length },
+    });
+    expect(await host.finished).toMatchObject({ code: 0 });
+  },
+);
+
+test("no robot can be added to an observed run", LONG, async () => {
+  const { run, start, name, store } = await setUp();
+  run(`--protocol cyclon:rounds=4000 ${ONE_GROUP}`);
+  await logged(store, "round 0");
+  expect(await start(`robot ${name}`).finished).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("its observer measures only r1 to r2"),
+  });
+});
+
+test(
+  "an overlay without an observer converges although crashes split its topology",
+  LONG,
+  async () => {
+    const { run } = await setUp({
+      "p.mjs": `export default { overlay: true, promisesConvergence: true, start: (robot) => ({
+      onTick() { if (robot.id === 1 && robot.nowMs > 3000) robot.send(3, "word", { words: robot.known }); },
+    }) };`,
+    });
+    const faults = JSON.stringify({ rules: [{ kind: "crash-stop", robots: ["r2", "r4"] }] });
+    const running = run(
+      `--protocol p.mjs --robots 4 --topology ring --sources r1 --faults ${faults} ${ONE_WORD}`,
+    );
+    expect(await finish(running)).toMatchObject({ robotsComplete: 2, diedOut: null });
+  },
+);
