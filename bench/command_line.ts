@@ -10,6 +10,7 @@ import { checkRegisters, checkTransactions } from "./checkers.ts";
 import { checkPublicHistories, checkRecordedHistories } from "./checkers_public.ts";
 import { expiryTraffic, failureDetection } from "./mesh/simulated.ts";
 import { agreementOfGroups, agreementOfProcesses } from "./agreement.ts";
+import { agreementWithSerf } from "./agreement_serf.ts";
 import { experimentCpu, experimentMillion } from "./experiment.ts";
 import { fileTransfer } from "./file_transfer.ts";
 import { hop } from "./hop.ts";
@@ -43,6 +44,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   agreementOfGroups,
   observedProcesses,
   observedGroups,
+  agreementWithSerf,
   scaleRuns,
   scaleMillion,
   scaleProcesses,

@@ -12,7 +12,7 @@ import { atMost, type Benchmark, type Row } from "../benchmark.ts";
 import { chart, type Metric } from "./charts.ts";
 import { Cluster } from "./cluster.ts";
 import { absolute, compare } from "./rows.ts";
-import { isSerfInstalled, SerfCluster } from "./serf_cluster.ts";
+import { isSerfInstalled, NO_SERF, SerfCluster } from "./serf_cluster.ts";
 
 /** The idle period covers Serf's longest full-sync interval. Small clusters fit in more crashes. */
 const FULL_PLAN = { sizes: [5, 20, 50], settleMs: 15_000, idleMs: 60_000, crashesMs: 75_000 };
@@ -22,8 +22,6 @@ const KEY_COUNT = 1000;
 
 /** Probe interval of both systems. */
 const PROBE_INTERVAL_MS = 1000;
-
-const NO_SERF = "serf is not installed (apt-get install serf)";
 
 type AnyCluster = Cluster | SerfCluster;
 

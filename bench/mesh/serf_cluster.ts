@@ -8,12 +8,23 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { EventEmitter, once } from "node:events";
 import { createInterface } from "node:readline";
 import { findFreePort } from "../../redis_server/private_server.ts";
-import { withDeadline } from "../../lib/platform/deadline.ts";
+import { sleep, withDeadline } from "../../lib/platform/deadline.ts";
 import { track } from "../peer.ts";
 import { Network } from "./network.ts";
 
 /** An agent that misses a rumor catches up at its next full sync, within a minute at 50 nodes. */
 const TIMEOUT_MS = 120_000;
+
+/** Ten gossip intervals, after which the agents have stopped repeating an update. */
+const DRAIN_MS = 2000;
+
+export const NO_SERF = "serf is not installed (apt-get install serf)";
+
+/** Seconds from a crash until the first agent suspects it, and until all have declared it. */
+export interface DetectionTimes {
+  readonly suspicionS: number;
+  readonly verdictS: number;
+}
 
 export function isSerfInstalled(): boolean {
   return spawnSync("serf", ["version"]).error === undefined;
@@ -40,23 +51,49 @@ export class SerfCluster {
       const id = `n${this.#spawnCount++}`;
       // A port that is free on the machine may be taken in the namespace, so vary the IP as well.
       const address = `127.0.1.${this.#spawnCount}:${await findFreePort()}`;
-      // Joining through every agent avoids a wait for the next full sync if a rumor is missed.
-      const seeds = this.#agents.map((agent) => agent.address);
-      this.#agents.push(new Agent(id, address, seeds, this.network));
-      await this.#until(`${id} to join`, (members) => members.has(id));
+      await this.#join(id, address);
     }
   }
 
   /** Kills the oldest agent after the first, and waits until all others have declared it dead. */
   async crashOne(): Promise<void> {
-    const victim = this.#agents.splice(1, 1)[0]!;
-    victim.kill();
-    await this.#until(`${victim.id} to fail`, (members) => !members.has(victim.id));
+    await this.#crash(this.#agents[1]!);
+  }
+
+  /**
+   * Kills a random agent and times its detection. The agent then returns under its own name, because
+   * dead members would count toward the cluster's size and lengthen Serf's timeouts.
+   */
+  async crashAndRestart(): Promise<DetectionTimes> {
+    const victim = this.#agents[Math.floor(Math.random() * this.#agents.length)]!;
+    for (const agent of this.#agents) agent.suspectedAtMs.clear();
+    const startMs = performance.now();
+    await this.#crash(victim);
+    const verdictS = (performance.now() - startMs) / 1000;
+    const timesMs = this.#agents.flatMap((agent) => agent.suspectedAtMs.get(victim.id) ?? []);
+    if (timesMs.length === 0) throw new Error(`no Serf agent logged a suspicion of ${victim.id}`);
+    await sleep(DRAIN_MS);
+    await this.#join(victim.id, victim.address);
+    await sleep(DRAIN_MS);
+    return { suspicionS: (Math.min(...timesMs) - startMs) / 1000, verdictS };
   }
 
   stop(): void {
     for (const agent of this.#agents) agent.kill();
     this.network.close();
+  }
+
+  async #join(id: string, address: string): Promise<void> {
+    // Joining through every agent avoids a wait for the next full sync if a rumor is missed.
+    const seeds = this.#agents.map((agent) => agent.address);
+    this.#agents.push(new Agent(id, address, seeds, this.network));
+    await this.#until(`${id} to join`, (members) => members.has(id));
+  }
+
+  async #crash(victim: Agent): Promise<void> {
+    this.#agents.splice(this.#agents.indexOf(victim), 1);
+    victim.kill();
+    await this.#until(`${victim.id} to fail`, (members) => !members.has(victim.id));
   }
 
   async #until(event: string, condition: Condition): Promise<void> {
@@ -70,6 +107,8 @@ type Condition = (liveMembers: ReadonlySet<string>) => boolean;
 class Agent {
   readonly id: string;
   readonly address: string;
+  /** The time of this agent's first failed probe of each member. */
+  readonly suspectedAtMs = new Map<string, number>();
   readonly #process: ChildProcess;
   readonly #members = new Set<string>();
   readonly #events = new EventEmitter();
@@ -93,6 +132,9 @@ class Agent {
   }
 
   #onLogLine(line: string): void {
+    const suspect = /Suspect (\S+) has failed/.exec(line)?.[1];
+    if (suspect !== undefined && !this.suspectedAtMs.has(suspect))
+      this.suspectedAtMs.set(suspect, performance.now());
     const [, event, id] = /EventMember(Join|Failed): (\S+)/.exec(line) ?? [];
     if (id === undefined) return;
     if (event === "Join") this.#members.add(id);
