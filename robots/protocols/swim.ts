@@ -169,7 +169,8 @@ const swim: Protocol<SwimParameters, Data, Report> = {
           send(from, "ack", probe);
         } else if (name === "ping-req") {
           // In a sparse topology, a helper may have no link to the target.
-          if (robot.neighbors.includes(probe.target)) send(probe.target, "ping", probe);
+          const knowsAll = robot.neighbors.length === robot.robotCount - 1;
+          if (knowsAll || robot.neighbors.includes(probe.target)) send(probe.target, "ping", probe);
         } else if (probe.origin !== robot.id) {
           send(probe.origin, "ack", probe);
         } else if (probe.sentMs === pending?.sentMs) {
@@ -183,11 +184,11 @@ const swim: Protocol<SwimParameters, Data, Report> = {
   observe(robotCount, parameters) {
     const measureDetection = observeDetection(robotCount);
     const measureMistakes = observeMistakes(robotCount, parameters);
-    const { spreadMs, timeoutMs, probeMs, rounds } = parameters;
+    const { spreadMs, timeoutMs, probeMs, suspicionMult, rounds } = parameters;
     const intervalMsMax = Math.min(spreadMs, timeoutMs, probeMs - timeoutMs);
     return (reports, round, timeMs) => {
       const intervalMs = round === 0 ? 0 : timeMs / round;
-      const detection = measureDetection(reports, timeMs);
+      const { outageMsMax, ...detection } = measureDetection(reports, timeMs);
       const mistakes = measureMistakes(reports, timeMs, intervalMs);
       const notes = [];
       // Only the last round may say `false`, because a robot that is down could still restart.
@@ -196,6 +197,8 @@ const swim: Protocol<SwimParameters, Data, Report> = {
         notes.push("no robot is down; to measure detection, use --crash, as in --crash 0.1");
       } else if (detection.detected === 1) {
         done = true;
+      } else if (round === rounds && outageMsMax < suspicionMult * probeMs) {
+        notes.push("no robot has been down long enough for a verdict; use --crash or more rounds");
       } else if (round === rounds) {
         done = false;
         notes.push("verdicts may need more rounds, or may never cross a sparse or split network");
@@ -320,12 +323,15 @@ function observeDetection(robotCount: number) {
       for (const id of suspects) suspected.add(id);
       for (const id of dead) verdicts.set(id, (verdicts.get(id) ?? 0) + 1);
     }
+    let outageMsMax = 0;
     for (const [id, outage] of outages) {
+      outageMsMax = Math.max(outageMsMax, timeMs - outage.sinceMs);
       const elapsedS = (timeMs - outage.sinceMs) / 1000;
       if (suspected.has(id) || verdicts.has(id)) outage.suspicionS ??= elapsedS;
       if (verdicts.get(id) === reports.size) outage.verdictS ??= elapsedS;
     }
     return {
+      outageMsMax,
       suspicion_s: mean([...outages.values()].map(({ suspicionS }) => suspicionS)),
       verdict_s: mean([...outages.values()].map(({ verdictS }) => verdictS)),
       detected: mean([...outages.keys()].map((id) => (verdicts.get(id) ?? 0) / reports.size)),

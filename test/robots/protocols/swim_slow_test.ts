@@ -1,0 +1,181 @@
+/** Compares the built-in SWIM with formulas, with counts from its trace, and with real Serf agents. */
+import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { expect, test } from "vitest";
+
+import type { GossipResult } from "../../../lib/gossip/result.ts";
+import { mean } from "../../../tools/statistics.ts";
+import { experiment } from "../../cli/experiment/support.ts";
+import { hearsayInProcess } from "../../cli/in_process.ts";
+import { runs } from "../../support/runs.ts";
+
+interface Step {
+  readonly kind: string;
+  readonly atMs: number;
+  readonly robot: number;
+  readonly name?: string;
+  readonly data?: string;
+}
+
+interface Data {
+  readonly probe?: { origin: number; target: number; sentMs: number };
+  readonly updates: { id: number; status: number }[];
+}
+
+/** Simulates one run. Robots are numbered from 1 in its steps, as they are in SWIM's messages. */
+async function trace(options: string, protocol = "swim") {
+  const { stdout, stderr } = await hearsayInProcess([
+    "sim",
+    "--protocol",
+    protocol,
+    ...`${options} --seed 1 --trace --json`.split(" "),
+  ]);
+  const lines = stdout.trimEnd().split("\n");
+  expect(stdout, stderr).not.toBe("");
+  const { ending, observation } = JSON.parse(lines.pop()!) as GossipResult;
+  const steps = lines
+    .map((line) => JSON.parse(line) as Step)
+    .map((step) => ({
+      ...step,
+      ...(JSON.parse(step.data ?? '{"updates":[]}') as Data),
+      robot: step.robot + 1,
+    }));
+  return { ...observation!, ending: ending.kind, steps };
+}
+
+function faults(...rules: object[]): string {
+  return `--faults ${JSON.stringify({ rules })}`;
+}
+
+test("predicts the recorded times of Serf within 0.6 s, and the first suspicion matches its formula", async () => {
+  const page = readFileSync(new URL("../../../docs/results/serf.md", import.meta.url), "utf8");
+  const [suspicionS, verdictS] = Array.from(page.matchAll(/([\d.]+) ± \S+ s Serf/g), ([, text]) =>
+    Number(text),
+  );
+  const { summary } = await experiment(
+    `--protocol swim --robots 32 --crash 0.03 --crash-at 1s --seeds ${runs(60, 3000)}`,
+  );
+  const { suspicion_s: suspicion, verdict_s: verdict } = summary.combinations[0]!.estimates;
+  expect(Math.abs(suspicion!.mean - suspicionS!)).toBeLessThan(0.6);
+  expect(Math.abs(verdict!.mean - verdictS!)).toBeLessThan(0.6);
+  // Each of 31 robots probes the victim with probability 1/31 per period, at a random phase. The
+  // probe fails a period later, and is observed after another half of an interval, on average.
+  const waitS = ((31 / 32) * (1 - (30 / 31) ** 32)) / (1 - (30 / 31) ** 31);
+  expect(Math.abs(suspicion!.mean - (waitS + 1.05))).toBeLessThan(2 * suspicion!.margin!);
+});
+
+test.each([0, 1, 3])(
+  "misses a probe only if the ping and all %i helpers lose a message",
+  async (helpers) => {
+    const { summary } = await experiment(
+      `--protocol swim:helpers=${helpers}:observeEvery=600 --robots 16 --loss 0.1 --seeds ${runs(4, 100)} --jobs 1`,
+    );
+    const { mean: rate, runs: count } = summary.combinations[0]!.estimates["missed_probes"]!;
+    const expected = (1 - 0.9 ** 2) * (1 - 0.9 ** 4) ** helpers;
+    expect(Math.abs(rate - expected)).toBeLessThan(3 * Math.sqrt(expected / (16 * 60 * count)));
+  },
+);
+
+test.each(["20ms", "70ms", "200ms"])(
+  "reports the times in the trace for several victims at an interval of %s",
+  async (interval) => {
+    const { steps, values, notes } = await trace(
+      `--crash 0.3 --crash-at 1400ms --gossip-interval ${interval}`,
+      "swim:rounds=3000",
+    );
+    const victims = steps.filter(({ kind }) => kind === "crash-stopped").map(({ robot }) => robot);
+    const firstMentionsS = (victim: number, status: number): number[] => {
+      const mentions = steps.filter(({ updates }) =>
+        updates.some((each) => each.id === victim && each.status === status),
+      );
+      return Array.from(
+        Map.groupBy(mentions, ({ robot }) => robot).values(),
+        ([first]) => first!.atMs / 1000 - 1.4,
+      );
+    };
+    const suspicionS = mean(victims.map((victim) => Math.min(...firstMentionsS(victim, 1))));
+    const verdictS = mean(victims.map((victim) => Math.max(...firstMentionsS(victim, 2))));
+    expect(Math.abs(values["suspicion_s"]! - suspicionS)).toBeLessThan(0.2);
+    expect(Math.abs(values["verdict_s"]! - verdictS)).toBeLessThan(0.2);
+    expect(values).toMatchObject({ false_suspicions: 0, false_verdicts: 0 });
+    expect(notes).toEqual([]);
+  },
+);
+
+test.each([1, 70])(
+  "counts the missed probes in the trace if it observes every %i rounds",
+  async (step) => {
+    const { steps, values } = await trace("--loss 0.3", `swim:rounds=200:observeEvery=${step}`);
+    const pending = new Map<number, number>();
+    let missed = 0;
+    let answered = 0;
+    for (const { kind, robot, name, probe } of steps) {
+      if (probe?.origin !== robot) continue;
+      if (kind === "sent" && name === "ping") {
+        if (pending.has(robot)) missed += 1;
+        pending.set(robot, probe.sentMs);
+      } else if (kind === "received" && pending.get(robot) === probe.sentMs) {
+        answered += 1;
+        pending.delete(robot);
+      }
+    }
+    expect(missed).toBeGreaterThan(10);
+    expect(values).toMatchObject({
+      false_suspicions: missed,
+      missed_probes: missed / (missed + answered),
+    });
+  },
+);
+
+test("does not count the suspicions of robots that restart as false", async () => {
+  const { values, ending } = await trace(
+    faults({ kind: "crash", everyMs: 4000, downMs: 2500, untilMs: 40_000 }),
+  );
+  expect(values["missed_probes"]).toBeGreaterThan(0);
+  expect([ending, values["false_suspicions"], values["false_verdicts"]]).toEqual([
+    "measured",
+    0,
+    0,
+  ]);
+});
+
+test("declares living robots dead across a partition, and probes them again after it heals", async () => {
+  const rule = { kind: "partition", groups: [["r1", "r2", "r3", "r4", "r5"]], untilMs: 40_000 };
+  const { values, steps } = await trace(faults(rule), "swim:rounds=900");
+  expect(values["false_verdicts"]).toBe(10);
+  const late = steps.flatMap(({ atMs, probe }) => (atMs > 70_000 && probe ? [probe] : []));
+  const across = late.filter(({ origin, target }) => origin > 5 !== target > 5);
+  expect(new Set(across.map(({ target }) => target)).size).toBe(10);
+});
+
+test.each([
+  ["--robots 1", "measured", /--crash/],
+  ["--kill-every 1s", "measured", /long enough/],
+  ["--robots 2 --crash 0.5", "measured", /^$/],
+  ["--topology ring --crash 0.1", "measured", /^$/],
+  [
+    `--topology ring ${faults({ kind: "crash-stop", robots: ["r1", "r2", "r3"] })}`,
+    "timed-out",
+    /sparse/,
+  ],
+  ["--crash 0.1 --gossip-interval 2s", "measured", /--gossip-interval is at most 200ms/],
+])("accuses no living robot with %s, and ends as %s", async (options, kind, note) => {
+  const { ending, notes, values } = await trace(options);
+  expect([ending, values["false_suspicions"]]).toEqual([kind, 0]);
+  expect(notes.join()).toMatch(note);
+});
+
+test("gives the same curve as a user's file", async () => {
+  const path = fileURLToPath(new URL("../../../robots/protocols/swim.ts", import.meta.url));
+  expect((await trace("--crash 0.1", path)).curve).toEqual((await trace("--crash 0.1")).curve);
+});
+
+test.each(["helpers=-1", "fanout=1.5", "probeMs=0", "timeoutMs=1000"])(
+  "refuses %s",
+  async (text) => {
+    expect(await hearsayInProcess(["sim", "--protocol", `swim:${text}`])).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining(`${text.split("=")[0]} must be`),
+    });
+  },
+);
