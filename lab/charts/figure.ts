@@ -76,6 +76,7 @@ const CHARACTER_WIDTH = 6.8;
 const LINE_HEIGHT = 16;
 const PADDING = 8;
 const MARGIN_LEFT = 68;
+const AXIS_TITLE_WIDTH = 34;
 const INSET = 18;
 const PANEL_WIDTH_MIN = 280;
 const FILE_WIDTH = 900;
@@ -202,12 +203,14 @@ function panelPlot(
   width: number,
 ): Plot.PlotOptions {
   const { x, y } = figure;
+  const yTickLength = Math.max(...y.ticks.map(([, text]) => text.length));
+  const left = Math.max(MARGIN_LEFT, Math.round(AXIS_TITLE_WIDTH + yTickLength * CHARACTER_WIDTH));
   const bottom = top + Math.round(180 + width / 5);
   const right = width - PADDING;
-  const toX = scaleOf(x, MARGIN_LEFT + INSET, right - INSET);
+  const toX = scaleOf(x, left + INSET, right - INSET);
   const toY = scaleOf(y, bottom - PADDING, top);
   const isCategorical = x.type === "categorical";
-  const step = (right - MARGIN_LEFT - 2 * INSET) / x.ticks.length;
+  const step = (right - left - 2 * INSET) / x.ticks.length;
   const tickWidth = Math.max(...x.ticks.map(([, text]) => text.length)) * CHARACTER_WIDTH;
   const isRotated = isCategorical && tickWidth > step;
   const marginBottom = 54 + (isRotated ? Math.round(tickWidth) : 0);
@@ -223,7 +226,7 @@ function panelPlot(
   const symbols = marks.filter(({ kind }) => kind in SYMBOLS);
   const lines = marks.filter((mark) => mark.kind in LINES && !isSingleRuns(mark));
   const drawn = [...marks.filter(isSingleRuns), ...lines, ...symbols];
-  const placeLabel = labelPlacer(symbols.flatMap(place), top - LINE_HEIGHT, width, bottom);
+  const placeLabel = labelPlacer(symbols.flatMap(place), top - LINE_HEIGHT, width, bottom, left);
   const label = (mark: FigureMark, point: FigurePoint | undefined): Plot.Markish =>
     point &&
     Plot.text(
@@ -235,7 +238,7 @@ function panelPlot(
         fontWeight: mark.kind === "missing" || mark.isPartial ? 600 : 400,
       },
     );
-  const center = (MARGIN_LEFT + right) / 2;
+  const center = (left + right) / 2;
   return {
     ...IN_PIXELS,
     width,
@@ -243,7 +246,7 @@ function panelPlot(
     marginTop: top,
     marginRight: PADDING,
     marginBottom,
-    marginLeft: MARGIN_LEFT,
+    marginLeft: left,
     marks: [
       Plot.gridY([...yTicks.keys()]),
       Plot.axisX([...xTicks.keys()], {
@@ -300,6 +303,7 @@ function labelPlacer(
   top: number,
   right: number,
   bottom: number,
+  left: number,
 ): (mark: FigureMark, point: FigurePoint) => FigurePoint | undefined {
   // Labels go below a rising curve and above a falling one, where the curve does not cross them.
   const byX = symbols.toSorted(([a], [b]) => a - b);
@@ -315,9 +319,7 @@ function labelPlacer(
           halfWidth,
         })),
       )
-      .filter(
-        ({ x, y }) => x - halfWidth > MARGIN_LEFT && x + halfWidth < right && y > top && y < bottom,
-      );
+      .filter(({ x, y }) => x - halfWidth > left && x + halfWidth < right && y > top && y < bottom);
     const free = candidates.find(({ x, y }) =>
       taken.every(
         (box) => Math.abs(box.x - x) > box.halfWidth + halfWidth || Math.abs(box.y - y) > 11.5,

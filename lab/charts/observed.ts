@@ -30,7 +30,7 @@ export function curveMarks(
             kind: "partial-line",
             points: place(mean.slice(Math.max(0, start - 1), end + 1)),
             tooltip,
-            legend: "mean of only some runs",
+            legend: "mean where some runs have no new value",
           }
         : {
             kind: mode === "real" ? "dotted" : "line",

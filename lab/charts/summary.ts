@@ -102,7 +102,10 @@ export interface MeanEstimate {
   readonly sample: readonly (number | null)[];
 }
 
-/** The mean of the `runs` that have a value in a round. In `runsMarked` of them, reports were missing. */
+/**
+ * The mean in one round. It covers the `runs` that have a value there, of which `runsMarked` lacked
+ * reports, and the last values of the runs that ended earlier.
+ */
 export type MeanPoint = readonly [round: number, mean: number, runs: number, runsMarked: number];
 
 /** One observed number over time. A long curve has only some of its rounds. */
@@ -236,7 +239,7 @@ export function formatMeasure(
 }
 
 /** Formats an estimate as `9.42 ± 0.31`, or as `0.900 [0.596, 0.982]` if its interval is asymmetric. */
-export function formatEstimate({ mean, margin, interval }: MeanEstimate): string {
+function formatEstimate({ mean, margin, interval }: MeanEstimate): string {
   if (interval === null) return formatValue(mean);
   const [low, high] = interval;
   if (margin !== null && low === mean - margin && high === mean + margin)
@@ -277,8 +280,8 @@ function formatObservedEstimate({ mean, margin }: MeanEstimate): string {
   if (margin === null) return formatObserved(mean);
   let text = formatObserved(mean);
   // Rounding must not move the mean out of its own interval.
-  for (let digits = 5; margin > 0 && digits <= MEAN_DIGITS_MAX; digits++) {
-    if (Math.abs(Number(text.replaceAll(",", "")) - mean) <= margin / 2) break;
+  for (let digits = 5; digits <= MEAN_DIGITS_MAX; digits++) {
+    if (margin === 0 || Math.abs(Number(text.replaceAll(",", "")) - mean) <= margin / 2) break;
     text = text.includes("e")
       ? mean.toExponential(digits - 1).replace("+", "")
       : mean.toLocaleString("en-US", { maximumSignificantDigits: digits });

@@ -27,7 +27,7 @@ export function summarizeCurves(
 ): Record<string, CurveSummary> {
   const series = journal.observedNames([batch]).map((name) => ({
     name,
-    means: new Map<number, MeanPoint>(),
+    means: new Map<number, RoundMeans>(),
     sample: [] as CurveSummary["sample"][number][],
   }));
   const lineCount = batchCount * series.length * (1 + drawnSeeds.size);
@@ -37,9 +37,12 @@ export function summarizeCurves(
     for (const { name, means, sample } of series) {
       const rounds = curve.filter(({ values }) => name in values);
       for (const { round, values, missingReports } of rounds) {
-        const [, mean, runs, runsMarked] = means.get(round) ?? [round, 0, 0, 0];
-        const next = mean + (values[name]! / (runs + 1) - mean / (runs + 1));
-        means.set(round, [round, next, runs + 1, runsMarked + Number(missingReports > 0)]);
+        const entry = means.get(round) ?? { observed: NO_RUNS, ending: NO_RUNS, runsMarked: 0 };
+        const run = { mean: values[name]!, runs: 1 };
+        entry.observed = pool(entry.observed, run);
+        if (round === curve.at(-1)!.round) entry.ending = pool(entry.ending, run);
+        if (missingReports > 0) entry.runsMarked += 1;
+        means.set(round, entry);
       }
       if (!drawnSeeds.has(seed)) continue;
       const points = rounds.map(({ round, values }) => [round, values[name]!] as const);
@@ -47,11 +50,44 @@ export function summarizeCurves(
     }
   }
   return Object.fromEntries(
-    series.map(({ name, means, sample }) => {
-      const points = [...means.values()].sort(([a], [b]) => a - b);
-      return [name, { mean: thin(points, pointsMax), sample }];
-    }),
+    series.map(({ name, means, sample }) => [
+      name,
+      { mean: thin(meanCurve(means), pointsMax), sample },
+    ]),
   );
+}
+
+interface RunningMean {
+  readonly mean: number;
+  readonly runs: number;
+}
+
+/** The runs that have a value in one round, and those of them that end there. */
+interface RoundMeans {
+  observed: RunningMean;
+  ending: RunningMean;
+  runsMarked: number;
+}
+
+const NO_RUNS: RunningMean = { mean: 0, runs: 0 };
+
+function pool(a: RunningMean, b: RunningMean): RunningMean {
+  if (b.runs === 0) return a;
+  const runs = a.runs + b.runs;
+  const mean = a.mean === b.mean ? a.mean : a.mean * (a.runs / runs) + b.mean * (b.runs / runs);
+  return { mean, runs };
+}
+
+/** A run that has ended keeps its last value. Without it, the mean would jump toward the slow runs. */
+function meanCurve(means: ReadonlyMap<number, RoundMeans>): MeanPoint[] {
+  let ended = NO_RUNS;
+  return [...means]
+    .sort(([a], [b]) => a - b)
+    .map(([round, { observed, ending, runsMarked }]) => {
+      const { mean } = pool(observed, ended);
+      ended = pool(ended, ending);
+      return [round, mean, observed.runs, runsMarked];
+    });
 }
 
 /**

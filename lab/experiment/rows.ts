@@ -201,7 +201,10 @@ export function batchKeys(
   for (const path of globSync(pattern, { cwd }).sort()) code.update(readFileSync(join(cwd, path)));
   const common = [code.digest("hex"), targetCoverage];
   return (series, settings, placement) => {
-    const sorted = Object.entries(settings).map(String).sort();
+    const sorted = Object.entries(settings)
+      .filter(([, value]) => value !== undefined)
+      .map(String)
+      .sort();
     return hash("sha256", JSON.stringify([common, series, sorted, placement])).slice(0, 16);
   };
 }

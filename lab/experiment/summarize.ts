@@ -64,6 +64,7 @@ export function summarize(
     chosenMeasure ??
     subject.observedNames?.find((name) => allRows.some(({ values }) => name in values)) ??
     (missesSurvivors ? "delivered" : "rounds");
+  const rankOf = ({ values }: ExperimentRow): number => values[measure] ?? -Number.MAX_VALUE;
   const theoryNotes = new Set<string>();
   const combinations = batches.flatMap((batch): CombinationSummary[] => {
     const { combination, mode } = batch;
@@ -77,7 +78,6 @@ export function summarize(
         ({ coverageMs: a }, { coverageMs: b }) =>
           a.length - b.length || (b.at(-1) ?? 0) - (a.at(-1) ?? 0),
       );
-    const rankOf = ({ values }: ExperimentRow): number => values[measure] ?? -Number.MAX_VALUE;
     const byMeasure = byCoverage.toSorted((a, b) => rankOf(a) - rankOf(b));
     const common = {
       levels: combination.levels,
@@ -215,7 +215,6 @@ function describeProblems(
   const isExpected =
     measureOf(measure, subject).kind === "reliability" &&
     count("died-out") + count("disconnected") === rows.length;
-  const severityOf = ({ status }: ExperimentRow): number => ["violated", "failed"].indexOf(status);
   const failedFirst = rows.toSorted((a, b) => severityOf(b) - severityOf(a));
   const notes = [
     ...Map.groupBy(
@@ -242,4 +241,8 @@ function describeProblems(
     notes.length > NOTES_MAX &&
       `The CSV file has ${pluralize(notes.length - NOTES_MAX, "more note")}.`,
   ].filter((sentence) => sentence !== false);
+}
+
+function severityOf({ status }: ExperimentRow): number {
+  return ["violated", "failed"].indexOf(status);
 }

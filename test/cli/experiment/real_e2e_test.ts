@@ -9,7 +9,13 @@ import { hearsay, startHearsay, tempDirectory } from "../../support/hearsay.ts";
 import { waitFor } from "../../support/mesh_command.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 import { LONG } from "../../support/runs.ts";
-import { argumentsFor, type CsvRecord, PUSH_PROTOCOL, readCsv } from "./support.ts";
+import {
+  argumentsFor,
+  type CsvRecord,
+  OBSERVED_PROTOCOL,
+  PUSH_PROTOCOL,
+  readCsv,
+} from "./support.ts";
 
 async function realRows(
   options: string,
@@ -50,6 +56,26 @@ test("a failed run on the private Redis is one row, and the next one is measured
     },
   ]);
   expect([faults, seed]).toEqual([[], "1"]);
+});
+
+test("real observed runs keep their values and curves, even after a violation", async () => {
+  const cwd = tempDirectory();
+  writeFileSync(join(cwd, "mine.mjs"), OBSERVED_PROTOCOL);
+  const rows = await realRows(
+    "--protocol mine.mjs:end=done,violation --robots 3 --robots-per-process 3 --timeout 2m --seeds 1",
+    cwd,
+    1,
+  );
+  const { draw } = readCsv(cwd).rows[0]!;
+  expect(rows).toMatchObject([
+    { status: "measured", draw },
+    { status: "violated", draw, time_ms: "200", note: expect.stringContaining("two leaders") },
+  ]);
+  expect(readCsv(cwd, "out.curves.csv").rows.at(-1)).toMatchObject({
+    mode: "real",
+    round: "2",
+    draw,
+  });
 });
 
 test("a real flood on a ring that crashes have split has the simulated coverage and totals", async () => {

@@ -21,17 +21,8 @@ export function recount(
   settings: RecountSettings,
 ): Record<string, string | number | undefined> {
   const { robots, words, targetCoverage, promisesConvergence } = settings;
-  const all = trace
-    .trimEnd()
-    .split("\n")
-    .map((line) => JSON.parse(line) as Step);
-  const survivors = new Set(Array.from({ length: robots }, (_, robot) => robot));
-  for (const { kind, robot } of all) if (kind === "crash-stopped") survivors.delete(robot);
-  // This also drops the last line, which has the product's own result.
-  const { history, everKnown, everComplete } = replay(
-    all.filter(({ robot }) => survivors.has(robot)),
-    words,
-  );
+  const { survivors, steps } = readSurvivors(trace, robots);
+  const { history, everKnown, everComplete } = replay(steps, words);
   const at = (coverage: number) =>
     history.find(({ holders }) => holders / survivors.size >= coverage);
   const perSurvivor = (count: number | undefined) =>
@@ -73,6 +64,37 @@ export function recount(
   };
 }
 
+/** Returns each measured column of an observed run, except for its status. */
+export function recountObserved(trace: string, robots: number): Record<string, number> {
+  const { all, survivors, steps } = readSurvivors(trace, robots);
+  const last = all.findLast(({ kind }) => kind === "observed")!;
+  const totals = replay(
+    steps.filter(({ atMs }) => atMs < last.atMs),
+    1,
+  ).history.at(-1)!;
+  const perSurvivor = (count: number) => Math.round((1000 * count) / survivors.size) / 1000;
+  return {
+    ...last.values,
+    missing_reports: 0,
+    survivors: survivors.size,
+    rounds: perSurvivor(totals.ticks),
+    time_ms: last.atMs,
+    messages_per_robot: perSurvivor(totals.messages),
+    bytes_per_robot: perSurvivor(totals.bytes),
+  };
+}
+
+function readSurvivors(trace: string, robots: number) {
+  const all = trace
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line) as Step);
+  const survivors = new Set(Array.from({ length: robots }, (_, robot) => robot));
+  for (const { kind, robot } of all) if (kind === "crash-stopped") survivors.delete(robot);
+  // This also drops the last line, which has the product's own result.
+  return { all, survivors, steps: all.filter(({ robot }) => survivors.has(robot)) };
+}
+
 interface Step {
   readonly kind: string;
   readonly atMs: number;
@@ -80,6 +102,7 @@ interface Step {
   readonly knows?: readonly number[];
   readonly update?: readonly number[];
   readonly bytes?: number;
+  readonly values?: Readonly<Record<string, number>>;
 }
 
 /**
@@ -99,8 +122,8 @@ function replay(steps: readonly Step[], words: number) {
     complete.add(robot);
     everComplete.add(robot);
   };
-  const apply = ({ kind, robot, knows, update = [], bytes }: Step): void => {
-    if (kind === "generation-started") learn(robot, knows!);
+  const apply = ({ kind, robot, knows = [], update = [], bytes }: Step): void => {
+    if (kind === "generation-started") learn(robot, knows);
     else if (kind === "ticked") totals.ticks += 1;
     else if (kind === "generation-ended") {
       known.delete(robot);

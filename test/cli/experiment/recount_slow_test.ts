@@ -3,14 +3,14 @@ import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { SETTINGS } from "../../../robots/settings.ts";
+import { SPREADING_PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { LONG, runs } from "../../support/runs.ts";
 import { hearsayInProcess } from "../in_process.ts";
-import { recount } from "./recount.ts";
+import { recount, recountObserved } from "./recount.ts";
 import { experiment } from "./support.ts";
 
-const PROTOCOLS = [...SETTINGS.protocol.names, "forward.mjs"];
+const PROTOCOLS = [...SPREADING_PROTOCOL_NAMES, "forward.mjs"];
 
 /** The columns that the recount need not have. A new column fails the tests until one of them has it. */
 const UNMEASURED = new Set([
@@ -36,6 +36,25 @@ test("the rows of 1,000 robots match their traces under all faults at once", LON
     "converged",
   );
 });
+
+test.each(["--loss 0.2 --kill-every 300ms", "--crash 0,0.3 --crash-at 0,250ms"])(
+  "the rows of observed runs match their traces with %s",
+  async (faults) => {
+    const { rows } = await experiment(
+      `--protocol push-sum,cyclon:rounds=7:observeEvery=3,swim:rounds=30 --robots 12 ${faults} --seeds ${runs(1, 20)} --jobs 1`,
+    );
+    for (const { status, command, ...row } of rows) {
+      const { stdout, code } = await hearsayInProcess([
+        ...command!.split(" ").slice(1),
+        "--trace",
+        "--json",
+      ]);
+      expect(code, command).toBe(status === "measured" ? 0 : 3);
+      const filled = Object.fromEntries(Object.entries(row).filter(([, cell]) => cell !== ""));
+      expect(measuredCells(filled), command).toEqual(measuredCells(recountObserved(stdout, 12)));
+    }
+  },
+);
 
 /** Checks each row of an experiment with all protocols on a ring with chords, and returns the statuses. */
 async function compareRows(robots: number, options: string): Promise<string[]> {

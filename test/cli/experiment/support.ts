@@ -31,8 +31,8 @@ export function argumentsFor(options: string): string[] {
   return `experiment ${options} --out out.csv --json`.split(" ");
 }
 
-export function readCsv(cwd: string): Pick<ExperimentOutput, "csv" | "rows"> {
-  const csv = readFileSync(join(cwd, "out.csv"), "utf8");
+export function readCsv(cwd: string, file = "out.csv"): Pick<ExperimentOutput, "csv" | "rows"> {
+  const csv = readFileSync(join(cwd, file), "utf8");
   const [header, ...lines] = csv.trimEnd().split("\n").map(cellsOf);
   return {
     csv,
@@ -56,6 +56,30 @@ export const PUSH_PROTOCOL = `export default {
     },
     onMessage() {},
   }),
+};`;
+
+/** Has an observer whose numbers follow from the round and from `draw`, a random fraction of r1. */
+export const OBSERVED_PROTOCOL = `export default {
+  parameters: { end: "done", rounds: 20 },
+  start(robot) {
+    const draw = robot.random();
+    return { report: () => draw };
+  },
+  observe: (_, { end }) => (reports, round) => {
+    const draw = reports.get(1);
+    if (end === "error") throw new Error("planned");
+    return {
+      // These two names have a special meaning only in runs that spread a secret.
+      residue: -1e-200 * (1 + draw),
+      reached_all: round,
+      draw,
+      rare: draw > 0.5 ? 500.5 + draw / 1e4 : undefined,
+      spike: Number(round === 777),
+      done: end === "done" && round > 2 + 10 * draw,
+      violation: end === "violation" && round === 2 && "two leaders",
+      note: "a remark",
+    };
+  },
 };`;
 
 function cellsOf(line: string): string[] {

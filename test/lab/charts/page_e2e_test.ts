@@ -12,6 +12,7 @@ import { renderExperimentPage } from "../../../lab/charts/page.ts";
 import type { ExperimentSummary } from "../../../lab/charts/summary.ts";
 import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
+import { experiment } from "../../cli/experiment/support.ts";
 import { SUMMARIES } from "./summaries.ts";
 
 let browser: Browser;
@@ -169,4 +170,16 @@ it("is accessible in light and dark, and redraws the charts for a phone", async 
   await page.waitForSelector('#measurement .figure[width="328"]');
   await expectAccessible(page);
   await expectFitsWithWideFont(page);
+});
+
+it("draws a curve for each observed number, and does not mention a secret", async () => {
+  const { summary } = await experiment("--protocol push-sum --loss 0,0.2 --seeds 3 --jobs 1");
+  const page = await open(summary);
+  expect(await texts(page, "[id^=curve-] .heading")).toEqual([
+    "Observed error over time",
+    "Observed spread over time",
+  ]);
+  expect(await page.isChecked("#curve-spread [name=isLogY]")).toBe(true);
+  expect(await page.textContent("main")).not.toMatch(/secret|winner|coverage|converge|word/i);
+  await expectAccessible(page);
 });

@@ -1,0 +1,181 @@
+/** Tests `hearsay experiment` with protocols that have an observer. */
+import { readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { parseHTML } from "linkedom";
+import { expect, test } from "vitest";
+
+import { summaryLines } from "../../../cli/experiment/report.ts";
+import { chartFigure, chartSvg } from "../../../lab/charts/charts.ts";
+import { planExperiment } from "../../../lab/experiment/plan.ts";
+import { RowJournal } from "../../../lab/experiment/rows.ts";
+import { summarize } from "../../../lab/experiment/summarize.ts";
+import { RESERVED_NAMES } from "../../../robots/protocols/observer.ts";
+import { listSettings, settingColumn } from "../../../robots/settings.ts";
+import { mean } from "../../../tools/statistics.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
+import { hearsayInProcess } from "../in_process.ts";
+import { argumentsFor, experiment, OBSERVED_PROTOCOL, readCsv } from "./support.ts";
+
+function directoryWithProtocol(): string {
+  const cwd = tempDirectory();
+  writeFileSync(join(cwd, "mine.mjs"), OBSERVED_PROTOCOL);
+  return cwd;
+}
+
+test("shows negative, tiny and partial numbers of different protocols, and nothing about a secret", async () => {
+  const { summary, rows, csv, stdout, stderr, code } = await experiment(
+    "--protocol mine.mjs,push-sum --jobs 1",
+    directoryWithProtocol(),
+  );
+  const { estimates } = summary.combinations[0]!;
+  expect(estimates.residue!.margin! * 1e200).toBeCloseTo(estimates["draw"]!.margin!, 9);
+  expect(estimates.residue!.interval![0]).toBeLessThan(-1e-200);
+  const table = summaryLines(summary, {}).join("\n");
+  expect(table).toMatch(/ -1\.\d+e-200 ± \d\.\de-201/);
+  expect(table).toMatch(
+    new RegExp(`500\\.5000\\d ± \\S+ \\(${rows.filter((row) => row["rare"]).length}\\)`),
+  );
+  expect(table).not.toMatch(/.{81}/);
+  expect(rows.at(-1)).toMatchObject({ draw: "", error: expect.stringMatching(/^\d/) });
+  expect(stderr).toContain("In 10 runs: a remark");
+  const charts = (["measurement", "cost", "curve-residue", "curve-rare"] as const).map((name) =>
+    chartSvg(summary, name, parseHTML("<html></html>").document),
+  );
+  expect(charts[0]).toContain("-2e-200");
+  expect([table, csv, stdout, stderr, ...charts].join()).not.toMatch(
+    /secret|winner|coverage|converge|word|copies|Wilson|NaN|undefined/,
+  );
+  expect(code).toBe(0);
+});
+
+test("keeps the last value of a run in the mean curve, which is dashed from then on", async () => {
+  const { summary, rows } = await experiment(
+    "--protocol mine.mjs --jobs 1",
+    directoryWithProtocol(),
+  );
+  const ends = rows.map((row) => Number(row["reached_all"]));
+  const [solid, dashed] = chartFigure(summary, "curve-reached_all", {}).panels[0]!.marks;
+  expect([solid!.kind, solid!.points.at(-1)![0]]).toEqual(["line", Math.min(...ends)]);
+  expect([dashed!.kind, dashed!.points.at(-1)![0]]).toEqual(["partial-line", Math.max(...ends)]);
+  for (const [round, value] of dashed!.points)
+    expect(value).toBeCloseTo(mean(ends.map((end) => Math.min(end, round))));
+  expect(summary.combinations[0]!.estimates.reached_all!.mean).toBeCloseTo(mean(ends));
+});
+
+test("gives each ending a status, and a violation its values and a command that repeats it", async () => {
+  const cwd = directoryWithProtocol();
+  const { rows } = await experiment(
+    "--protocol mine.mjs:end=done,never,violation,error --seeds 1",
+    cwd,
+  );
+  expect(rows).toMatchObject([
+    { status: "measured" },
+    { status: "timed-out", reached_all: "20" },
+    { status: "violated", reached_all: "2", note: expect.stringContaining("two leaders") },
+    { status: "failed", reached_all: "", note: expect.stringContaining("planned") },
+  ]);
+  expect((await experiment("--protocol mine.mjs:end=violation --seeds 1", cwd)).code).toBe(1);
+  const repeated = await hearsayInProcess(rows[2]!["command"]!.split(" ").slice(1), { cwd });
+  expect(repeated).toMatchObject({ code: 1, stdout: expect.stringContaining("two leaders") });
+});
+
+test("refuses a misspelled measurement after the first seed, and reuses those runs", async () => {
+  const cwd = tempDirectory();
+  const options = "--protocol push-sum --loss 0,0.1 --jobs 1 --measure";
+  expect(await hearsayInProcess(argumentsFor(`${options} sprad`), { cwd })).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("must be one of error, spread, rounds,"),
+  });
+  const { stderr, summary } = await experiment(`${options} spread`, cwd);
+  expect(stderr).toContain("reusing 2 finished runs");
+  expect(summary.measure).toBe("spread");
+});
+
+test("saves every round of long curves, draws few but the spike, and resumes from a torn journal", async () => {
+  const cwd = directoryWithProtocol();
+  const options = "--protocol mine.mjs:end=never:rounds=4000 --robots 1 --seeds 3 --jobs 1";
+  const { summary } = await experiment(options, cwd);
+  const curves = readCsv(cwd, "out.curves.csv");
+  expect(curves.rows).toHaveLength(3 * 4001);
+  const points = summary.combinations[0]!.observed!.curves["spike"]!.mean;
+  expect(points.length).toBeLessThan(400);
+  expect(points).toContainEqual([777, 1, 3, 0]);
+  const journal = join(cwd, "out.jsonl");
+  truncateSync(journal, statSync(journal).size - 10);
+  for (const reused of [2, 3]) {
+    const resumed = await experiment(options, cwd);
+    expect(resumed.stderr).toContain(`reusing ${reused} finished runs`);
+    expect(resumed.summary).toEqual(summary);
+    expect(readFileSync(join(cwd, "out.curves.csv"), "utf8")).toBe(curves.csv);
+  }
+});
+
+test("keeps no curve in memory, and marks a round with missing reports", () => {
+  const { batches, factors } = planExperiment(
+    { protocol: ["push-sum"] },
+    { seeds: { first: 1, last: 1 }, coverage: 1 },
+  );
+  const journal = new RowJournal(join(tempDirectory(), "out.jsonl"), [], false);
+  const values = { error: 5 };
+  const curve = [0, 2, 0].map((missingReports, round) => ({
+    round,
+    timeMs: 100 * round,
+    robotsUp: 10,
+    missingReports,
+    values,
+  }));
+  const row = { values, names: ["error"], missingReports: 2, coverageMs: [], notes: [] };
+  journal.add(batches[0]!, 1, { ...row, status: "measured", curve });
+  expect(journal.get(batches[0]!, 1)).not.toHaveProperty("curve");
+  const summary = summarize(batches, journal, { command: "", targetCoverage: 1, factors });
+  expect(summaryLines(summary, {}).join()).toContain("lacked reports");
+  expect(chartFigure(summary, "curve-error", {}).panels[0]!.marks).toMatchObject([
+    { kind: "line" },
+    { kind: "marked", points: [[1, 5]] },
+  ]);
+});
+
+test("reuses the simulated runs if real ones are added", () => {
+  const options = { seeds: { first: 1, last: 1 }, coverage: 1 };
+  const [before, after] = [undefined, {}].map(
+    (real) => planExperiment({ protocol: ["swim"] }, { ...options, real }).batches[0]!.key,
+  );
+  expect(after).toBe(before);
+});
+
+test("has no column of its own that an observer could name", async () => {
+  const cwd = tempDirectory();
+  const { rows, summary } = await experiment(
+    "--protocol push-sum:rounds=1,2 --topology small-world:rewire=0,1 --seeds 1",
+    cwd,
+  );
+  const columns = Object.keys({ ...rows[0], ...readCsv(cwd, "out.curves.csv").rows[0] });
+  const unreserved = [...columns, ...listSettings().map(settingColumn)].filter(
+    (name) => !RESERVED_NAMES.has(name) && !summary.observedNames!.includes(name),
+  );
+  expect(unreserved).toEqual(["protocol_rounds", "topology_rewire", "note"]);
+  writeFileSync(
+    join(cwd, "named.mjs"),
+    `export default { parameters: { name: "" }, start: () => ({ report: () => 0 }), observe: (_, { name }) => () => ({ [name]: 1 }) };`,
+  );
+  const named = await experiment(
+    `--protocol named.mjs:name=${unreserved.join()},free --seeds 1`,
+    cwd,
+  );
+  expect(named.rows.map(({ status }) => status)).toEqual([
+    "failed",
+    "failed",
+    "failed",
+    "measured",
+  ]);
+});
+
+test.each([
+  ["--protocol flood,swim --words 1", "cannot compare swim, which has an observer, with flood"],
+  ["--protocol swim --coverage 1", "cannot use --coverage with the protocol swim"],
+  ["--protocol swim --timeout 1s", "cannot use --timeout with the protocol swim"],
+  ["--measure error", "--measure must be one of rounds, time_ms,"],
+])("refuses %s", async (options, message) => {
+  const result = await hearsayInProcess(argumentsFor(options), { cwd: tempDirectory() });
+  expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining(message) });
+});
