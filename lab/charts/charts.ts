@@ -486,7 +486,9 @@ function measureAxis(
   isLog: boolean | undefined,
 ): FigureAxis {
   const marks = panels.flatMap((panel) => panel.marks);
-  const valuesOf = ({ points }: FigureMark): number[] => points.map((point) => point[coordinate]);
+  // A combination without a value has NaN for its mean.
+  const valuesOf = ({ points }: FigureMark): number[] =>
+    points.map((point) => point[coordinate]).filter((value) => !Number.isNaN(value));
   const means = marks
     .filter((mark) => mark.kind !== "interval" && !isSingleRuns(mark))
     .flatMap(valuesOf);

@@ -58,7 +58,7 @@ export function observedAxis(
   { means, runs, ends }: Readonly<Record<"means" | "runs" | "ends", readonly number[]>>,
   chosenIsLog: boolean | undefined,
 ): FigureAxis {
-  const values = [...means, ...runs].filter(Number.isFinite);
+  const values = [...means, ...runs];
   const [min, max] = extent(values);
   // Values of both signs pass near 0, which is no reason for a logarithmic axis.
   const hasOneSign = min >= 0 || max <= 0;
