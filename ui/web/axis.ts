@@ -182,6 +182,8 @@ function formatTick(value: number, digits: number): string {
   const size = Math.abs(value);
   if (size > 0 && (size < 1e-4 || size >= 1e15))
     return value.toExponential(digits - 1).replace(/\.?0*e\+?/, "e");
+  // Live displays build axes many times a second, and `toLocaleString` is slow.
+  if (size < 1000) return String(Number(value.toPrecision(digits)));
   const notation = size < 1e4 || digits > 3 ? "standard" : "compact";
   return value.toLocaleString("en-US", { notation, maximumSignificantDigits: digits });
 }
