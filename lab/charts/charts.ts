@@ -74,7 +74,7 @@ export function chartFigure(summary: ExperimentSummary, name: ChartName, view: C
         ({ observed, statuses }) => observed && (statuses["timed-out"] || statuses.violated),
       ) &&
       "The means include runs that timed out or had a violation.",
-    marks.some((mark) => mark.kind === "partial-line") &&
+    marks.some((mark) => mark.kind.startsWith("partial-")) &&
       "In a dashed mean, runs that have ended keep their last value, and runs without a value are omitted.",
     marks.some(({ isPartial }) => isPartial) &&
       "A hollow point marked n/N shows a mean of only the n runs out of N that have a value.",

@@ -17,6 +17,7 @@ const LINES = {
   connector: { strokeWidth: 1.8, strokeOpacity: 0.5 },
   theory: { strokeWidth: 1.8, strokeDasharray: "5 6" },
   "partial-line": { strokeWidth: 1.4, strokeDasharray: "5 4" },
+  "partial-dotted": { strokeWidth: 1.8, strokeDasharray: "7 4 0.1 4 0.1 4" },
   interval: { strokeWidth: 1.5 },
   "run-line": { strokeWidth: 0.8, strokeOpacity: 0.3 },
 } as const;

@@ -27,10 +27,10 @@ export function curveMarks(
     marks.push(
       isPartial(mean[start]!)
         ? {
-            kind: "partial-line",
+            kind: mode === "real" ? "partial-dotted" : "partial-line",
             points: place(mean.slice(Math.max(0, start - 1), end + 1)),
             tooltip,
-            legend: "mean where some runs have no new value",
+            legend: `mean where some ${mode} runs have no new value`,
           }
         : {
             kind: mode === "real" ? "dotted" : "line",

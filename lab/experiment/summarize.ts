@@ -62,7 +62,7 @@ export function summarize(
     allRows.some(({ values }) => values.reached_all === 0);
   const measure =
     chosenMeasure ??
-    subject.observedNames?.find((name) => allRows.some(({ values }) => name in values)) ??
+    (subject.observedNames && firstInformative([...subject.observedNames, "rounds"], allRows)) ??
     (missesSurvivors ? "delivered" : "rounds");
   const rankOf = ({ values }: ExperimentRow): number => values[measure] ?? -Number.MAX_VALUE;
   const theoryNotes = new Set<string>();
@@ -119,6 +119,16 @@ export function summarize(
     warnings: describeProblems(batches, allRows, measure, subject),
     theoryNotes: [...theoryNotes],
   };
+}
+
+/** Prefers a measurement that varies. If every election ends with one leader, its rounds say more. */
+function firstInformative(
+  names: readonly string[],
+  rows: readonly ExperimentRow[],
+): string | undefined {
+  const countOf = (name: string): number =>
+    new Set(rows.flatMap(({ values }) => values[name] ?? [])).size;
+  return names.find((name) => countOf(name) > 1) ?? names.find((name) => countOf(name) > 0);
 }
 
 function summarizeRows(

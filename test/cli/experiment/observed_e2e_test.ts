@@ -64,10 +64,11 @@ test("keeps the last value of a run in the mean curve, which is dashed from then
 
 test("gives each ending a status, and a violation its values and a command that repeats it", async () => {
   const cwd = directoryWithProtocol();
-  const { rows } = await experiment(
+  const { rows, summary } = await experiment(
     "--protocol mine.mjs:end=done,never,violation,error --seeds 1",
     cwd,
   );
+  expect(summary.measure, "the first number that varies").toBe("reached_all");
   expect(rows).toMatchObject([
     { status: "measured" },
     { status: "timed-out", reached_all: "20" },
