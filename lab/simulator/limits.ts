@@ -27,10 +27,14 @@ export function bytesNeeded(scenario: RobotScenario): number {
   const { robots, words, wordBytes = 0, protocol } = scenario;
   // A robot that is done keeps its own copy of the secret, which matters only for large words.
   const robotBytes = robots * (ROBOT_BYTES + words * Math.max(WORD_BYTES, wordBytes));
+  const graphBytes = EDGE_BYTES * storedEdgesMax(scenario);
+  // Many observed robots share one engine, and only a storm would fill the room for messages.
+  if (!hasWinner(scenario))
+    return Math.max(robots * PROTOCOL_BYTES, inFlightBytesMax(scenario)) + graphBytes;
   const protocolBytes = isAntiEntropy(protocol)
     ? 0
     : robots * PROTOCOL_BYTES + inFlightBytesMax(scenario);
-  return robotBytes + protocolBytes + EDGE_BYTES * storedEdgesMax(scenario);
+  return robotBytes + protocolBytes + graphBytes;
 }
 
 /** Returns the latest virtual time at which a scenario can end, in milliseconds. */

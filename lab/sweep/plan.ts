@@ -272,9 +272,10 @@ function checkVirtualTimeLimit(scenario: RobotScenario, isDeadlineGiven: boolean
   const slack = scenario.plan.rules.length > 0 ? DELAY_MS_MAX : 0;
   const neededMs = endMsMax(bounded) + slack;
   if (neededMs <= VIRTUAL_MS_MAX) return;
+  const roundsMax = Math.floor((VIRTUAL_MS_MAX - slack) / scenario.gossipMs) - 1;
   const limits = hasWinner(scenario)
     ? ", --quiet-period, --timeout, --deadline or --fault-duration"
-    : `, or the rounds, as in ${roundsOption(scenario.protocol, 50)}`;
+    : `, or the rounds, as in ${roundsOption(scenario.protocol, roundsMax)}`;
   throw usageError(
     `cannot simulate ${formatThousands(Math.ceil(neededMs / 1000))} s of virtual time: the limit is ${formatThousands(Math.floor(VIRTUAL_MS_MAX / 1000))} s; reduce --gossip-interval${limits}`,
   );
@@ -284,8 +285,9 @@ function checkVirtualTimeLimit(scenario: RobotScenario, isDeadlineGiven: boolean
 function checkMemory(scenario: RobotScenario, memoryBytes: number): void {
   const needed = bytesNeeded(scenario);
   if (needed <= memoryBytes) return;
+  const words = hasWinner(scenario) ? ` with ${formatThousands(scenario.words)} words` : "";
   throw usageError(
-    `cannot simulate ${formatThousands(scenario.robots)} robots with ${formatThousands(scenario.words)} words: about ${formatGigabytes(needed)} of memory is needed, but only ${formatGigabytes(memoryBytes)} is available; reduce --robots or --words`,
+    `cannot simulate ${formatThousands(scenario.robots)} robots${words}: about ${formatGigabytes(needed)} of memory is needed, but only ${formatGigabytes(memoryBytes)} is available; reduce --robots${words && " or --words"}`,
   );
 }
 

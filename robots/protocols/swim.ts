@@ -194,7 +194,7 @@ const swim: Protocol<SwimParameters, Data, Report> = {
       // Only the last round may say `false`, because a robot that is down could still restart.
       let done: boolean | undefined;
       if (reports.size === robotCount) {
-        notes.push("no robot is down; to measure detection, use --crash, as in --crash 0.1");
+        notes.push("no robot is down so far; detection needs a crash, as with --crash 0.1");
       } else if (detection.detected === 1) {
         done = true;
       } else if (round === rounds && outageMsMax < suspicionMult * probeMs) {

@@ -68,7 +68,9 @@ describe("URL fragment", () => {
 
 describe("protocols and topologies", () => {
   it("has a setting for every parameter, with the default of the command line", () => {
-    const protocols = Object.values(BUILT_IN_PROTOCOLS).map(({ parameters = {} }) => parameters);
+    const protocols = SPREADING_PROTOCOL_NAMES.map(
+      (name) => BUILT_IN_PROTOCOLS[name]!.parameters ?? {},
+    );
     for (const defaults of [...protocols, ...Object.values(TOPOLOGY_DEFAULTS)])
       expect(DEFAULT_SETTINGS).toMatchObject(defaults);
   });
