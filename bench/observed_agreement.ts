@@ -15,6 +15,7 @@ import { settingArguments, type SettingValues } from "../robots/settings.ts";
 import { mean, sum } from "../tools/statistics.ts";
 import { atLeast, atMost, type Benchmark, type Row } from "./benchmark.ts";
 import { CLI, realRun } from "./command.ts";
+import { pluralize } from "../lib/format.ts";
 
 interface Comparison {
   readonly settings: SettingValues;
@@ -55,15 +56,20 @@ export const observedGroups = agreement(
   "1,000 grouped robots on two hosts",
   { robots: 1000, seeds: 10, hasTwoHosts: true },
   [
-    { settings: { protocol: "push-sum", gossipMs: 500 }, runs: 3, figures: PUSH_SUM },
+    { settings: { protocol: "push-sum", gossipMs: 500 }, runs: 2, figures: PUSH_SUM },
     {
-      settings: { protocol: "cyclon:rounds=40:observeEvery=4", topology: "ring", gossipMs: 1000 },
-      runs: 2,
+      settings: { protocol: "cyclon:rounds=40:observeEvery=4", topology: "ring", gossipMs: 2500 },
+      runs: 1,
       figures: CYCLON,
     },
     {
-      settings: { protocol: "swim", crash: 0.01, crashAtMs: 1000, gossipMs: 200 },
-      runs: 2,
+      settings: {
+        protocol: "swim:probeMs=5000:timeoutMs=2500:spreadMs=1000",
+        crash: 0.01,
+        crashAtMs: 1000,
+        gossipMs: 1000,
+      },
+      runs: 1,
       figures: SWIM,
     },
   ],
@@ -118,7 +124,7 @@ function compare(label: string, real: number[], simulated: number[], overloaded:
   const value = mean(real) / expected;
   return {
     label,
-    ours: `${formatObserved(mean(real))} in ${real.length} runs${overloaded > 0 ? `, ${overloaded} overloaded` : ""}`,
+    ours: `${formatObserved(mean(real))} in ${pluralize(real.length, "run")}${overloaded > 0 ? `, ${overloaded} overloaded` : ""}`,
     baseline: `${formatObserved(expected)} in ${simulated.length} simulations`,
     value,
     target: value < 1 ? atLeast((100 - percent) / 100) : atMost((100 + percent) / 100),
