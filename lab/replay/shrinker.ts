@@ -106,8 +106,11 @@ class RobotTrials {
     return this.#failing().violation.checker === CONVERGENCE;
   }
 
-  *all(): Trials<RobotScenario> {
-    if (!hasWinner(this.#best)) return yield* this.#shrinkObserved();
+  all(): Trials<RobotScenario> {
+    return hasWinner(this.#best) ? this.#shrinkSpread() : this.#shrinkObserved();
+  }
+
+  *#shrinkSpread(): Trials<RobotScenario> {
     if (this.#isAboutConvergence && this.#best.heal === false) {
       // Let the faults end where the run did. Otherwise, simplifying them could lead to permanent
       // total loss, under which no protocol converges.
