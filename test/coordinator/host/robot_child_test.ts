@@ -65,11 +65,12 @@ test.for([
   expect([reports, fake.commands]).toEqual([["from ", "stderr"], []]);
 });
 
-test("ends its timers when a process exits, even if the output stays open", async () => {
+test("ends its timers when a process exits, even if the output stays open", () => {
   const { child, fake } = setUp();
   child.pause(5000);
   fake.emit("exit");
-  await vi.advanceTimersByTimeAsync(600);
+  // Test files share a process, so an `await` could let another one add a timer to the count.
+  vi.advanceTimersByTime(600);
   expect(vi.getTimerCount()).toBe(0);
 });
 
