@@ -143,7 +143,10 @@ Examples:
 Coordinate robots that other machines host:
   hearsay run --redis redis://10.0.0.5 --hosted 0
 
-Without any fault option, the run has demonstration faults:
+A protocol with an observer, such as push-sum, cyclon or swim, has no secret or
+winner. Its parameters set the run's length: cyclon:rounds=500:observeEvery=5.
+
+Without any fault option or observer, the run has demonstration faults:
 --loss 0.1 --duplicate 0.1 --delay 5ms. For no faults, pass --loss 0.
 
 Ctrl-C ends a run. After SIGTERM or a crash, the robots of a run with --run and

@@ -18,6 +18,7 @@ import { makeLogger } from "../../lib/platform/logger.ts";
 import { onSignals, signalExitCode } from "../shared/signals.ts";
 import { DAY_MS } from "../../lib/format.ts";
 import { NameLease } from "../../coordinator/lifecycle/name_lease.ts";
+import { hasWinner } from "../../robots/protocols/choice.ts";
 import { explainError } from "../../robots/redis/errors.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
@@ -127,7 +128,11 @@ export class RunSession {
         if (options.control) {
           if (isEndless)
             display.note("with --control, no robot wins unless you set --quiet-period (try 10s)");
-          display.note("end the run on the page, or press Ctrl-C to exit");
+          display.note(
+            hasWinner(options)
+              ? "end the run on the page, or press Ctrl-C to exit"
+              : "the run ends when its observer is done, or at the protocol's parameter rounds",
+          );
         }
         return this.#page?.url;
       });

@@ -4,20 +4,28 @@
  *
  * @module
  */
-import { lastFaultStartMs } from "../../lib/faults/plan_duration.ts";
-import { compileProtocol } from "../../robots/protocols/compile.ts";
+import { allFaultsDueMs } from "../../lib/faults/plan_duration.ts";
+import { callWithTimeout, compileProtocol } from "../../robots/protocols/compile.ts";
 import { ObserverRunner } from "../../robots/protocols/observer.ts";
 import { ProtocolError } from "../../robots/protocols/runner.ts";
 import { RunCrashes } from "../../robots/redis/run_crashes.ts";
 import type { ObserverReply, ObserverSettings } from "./observer_child.ts";
 import type { AssembledRound } from "./round_assembler.ts";
 
+/**
+ * The coordinator ends a hanging observer much sooner than this. If it has been killed, only this
+ * limit keeps the process from spinning forever.
+ */
+const CALL_MS_MAX = 60_000;
+const CALL_MS_PER_ROBOT = 0.5;
+
 function serve({ config, source, plan }: ObserverSettings): void {
   const { protocol: choice, robots, gossipMs } = config;
   const module = source && compileProtocol(source);
-  const lastFaultMs = lastFaultStartMs(plan);
+  const lastFaultMs = Math.max(allFaultsDueMs(plan), config.killEveryMs ?? 0);
   const runner = new ObserverRunner({ choice, module, robots, gossipMs, lastFaultMs });
   const crashes = new RunCrashes(config);
+  const timeoutMs = Math.ceil(Math.max(CALL_MS_MAX, robots * CALL_MS_PER_ROBOT));
 
   process.on("message", ({ round, parts }: AssembledRound) => {
     const reports = new Map<number, unknown>();
@@ -31,7 +39,7 @@ function serve({ config, source, plan }: ObserverSettings): void {
       }
     }
     try {
-      const row = runner.observe(reports, missingReports);
+      const row = callWithTimeout(() => runner.observe(reports, missingReports), timeoutMs);
       const { names, notes } = runner.observation;
       reply({ update: { row, names, notes, violation: runner.violation }, end: endOf(runner) });
     } catch (error) {

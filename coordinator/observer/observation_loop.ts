@@ -9,7 +9,7 @@ import { observedEvent } from "../../lib/gossip/observed_event.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
-import { nextObservedRound } from "../../robots/protocols/choice.ts";
+import { lastObservedRound, nextObservedRound } from "../../robots/protocols/choice.ts";
 import { explainError, ignoreOutage } from "../../robots/redis/errors.ts";
 import { appendEvents } from "../../robots/redis/event_stream.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
@@ -52,7 +52,11 @@ export class ObservationLoop {
       (group) => [group, monitor.tally.crashes.endMs(group)] as const,
     );
     this.#options = options;
-    this.#assembler = new RoundAssembler(new Map(ends), config.gossipMs);
+    this.#assembler = new RoundAssembler(
+      new Map(ends),
+      config.gossipMs,
+      lastObservedRound(config.protocol),
+    );
     this.#child = new ObserverChild({ config, source, plan }, onOutput);
     this.#run().catch(this.#onError);
   }

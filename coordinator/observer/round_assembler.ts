@@ -12,6 +12,12 @@ import type { ReportPart } from "../../robots/redis/report_streams.ts";
 /** How long a round waits for a silent process. It is as long as a lease. */
 const SILENCE_MS_MAX = 3000;
 
+/**
+ * The last round has the result, so it waits longer. That gives a host the time to find out that a
+ * protocol hangs, which must not pass as a success with old reports.
+ */
+const LAST_SILENCE_MS_MAX = 45_000;
+
 /** How long a round waits for a process that is down, which may just have been restarted. */
 const RESTART_NOTICE_MS = 500;
 
@@ -45,10 +51,12 @@ interface ProcessReports {
 /** All times count from time zero. */
 export class RoundAssembler {
   readonly #gossipMs: number;
+  readonly #lastRound: number;
   readonly #processes = new Map<RobotId, ProcessReports>();
 
   /** @param endsMs Maps each process to the time at which its last robot crashes, or to infinity. */
-  constructor(endsMs: ReadonlyMap<RobotId, number>, gossipMs: number) {
+  constructor(endsMs: ReadonlyMap<RobotId, number>, gossipMs: number, lastRound: number) {
+    this.#lastRound = lastRound;
     this.#gossipMs = gossipMs;
     for (const [group, endMs] of endsMs) {
       const process = {
@@ -141,7 +149,8 @@ export class RoundAssembler {
       if (isExpected && !isPresumedGone) return "wait";
       return waitedMs < RESTART_NOTICE_MS ? "wait" : "down";
     }
-    const waitMs = exitsMs.has(last.generation) ? RESTART_NOTICE_MS : SILENCE_MS_MAX;
+    const silenceMsMax = round === this.#lastRound ? LAST_SILENCE_MS_MAX : SILENCE_MS_MAX;
+    const waitMs = exitsMs.has(last.generation) ? RESTART_NOTICE_MS : silenceMsMax;
     return next === undefined && waitedMs < waitMs ? "wait" : last;
   }
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { lastFaultStartMs } from "../../lib/faults/plan_duration.ts";
+import { allFaultsDueMs } from "../../lib/faults/plan_duration.ts";
 import { measure } from "../../lib/gossip/measurements.ts";
 import { ObserverRunner } from "../../robots/protocols/observer.ts";
 import { EVENT } from "./events.ts";
@@ -19,7 +19,7 @@ export class ObserverGoal implements RunGoal {
     this.#world = world;
     this.#options = options;
     const { protocol: choice, robots, gossipMs, plan } = scenario;
-    const lastFaultMs = lastFaultStartMs(plan);
+    const lastFaultMs = allFaultsDueMs(plan);
     this.#observer = new ObserverRunner({ choice, module, robots, gossipMs, lastFaultMs });
   }
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { MESSAGES_PER_EXCHANGE } from "../gossip/measurements.ts";
-import type { FaultPlan, Rule } from "./plan.ts";
+import { type FaultPlan, isOutageRule, type Rule } from "./plan.ts";
 
 export interface PlanDuration {
   /** The latest `untilMs` of any rule, or 0 if there is none. */
@@ -24,6 +24,15 @@ export function planDuration({ rules }: FaultPlan): PlanDuration {
 export function lastFaultStartMs({ rules }: FaultPlan): number {
   const startsMs = rules.map((rule) => (rule.kind === "late-start" ? rule.delayMs : rule.afterMs));
   return Math.max(0, ...startsMs.map((startMs) => startMs ?? 0));
+}
+
+/** Like {@linkcode lastFaultStartMs}, but also allows for the first of each periodic kill or pause. */
+export function allFaultsDueMs(plan: FaultPlan): number {
+  const firstsMs = plan.rules.filter(isOutageRule).map((rule) => {
+    const { afterMs = 0, untilMs = Infinity } = rule;
+    return Math.min(afterMs + (("everyMs" in rule && rule.everyMs) || 0), untilMs);
+  });
+  return Math.max(lastFaultStartMs(plan), ...firstsMs);
 }
 
 /** Returns how long one firing of a rule can hold up a run, even after the rule's `untilMs`. */

@@ -80,13 +80,18 @@ export function loadProtocol(
   if (source === undefined) return chooseProtocol(name, given);
   const choose = (): ProtocolChoice => chooseProtocol(name, given, compileProtocol(source));
   try {
-    return runInNewContext("choose()", { choose }, { timeout: LOAD_TIMEOUT_MS }) as ProtocolChoice;
+    return callWithTimeout(choose, LOAD_TIMEOUT_MS);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ERR_SCRIPT_EXECUTION_TIMEOUT") throw error;
     throw new InvalidValueError(
       `it did not load within ${LOAD_TIMEOUT_MS / 1000} s; look for an endless loop at its top level or in validate`,
     );
   }
+}
+
+/** Interrupts a synchronous call that takes too long. @throws Error `ERR_SCRIPT_EXECUTION_TIMEOUT` */
+export function callWithTimeout<T>(call: () => T, timeoutMs: number): T {
+  return runInNewContext("call()", { call }, { timeout: timeoutMs }) as T;
 }
 
 /** Returns a stand-in for a global, which throws on any use. */

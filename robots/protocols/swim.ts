@@ -44,6 +44,7 @@ const DEFAULTS = {
   /** Time between a robot's attempts to reach a dead neighbor, which repair a healed partition. */
   reconnectMs: 30_000,
   rounds: 600,
+  observeEvery: 1,
 };
 
 /** About as many of Serf's updates fit in its packets of 1,400 bytes. */
@@ -184,7 +185,7 @@ const swim: Protocol<SwimParameters, Data, Report> = {
   observe(robotCount, parameters) {
     const measureDetection = observeDetection(robotCount);
     const measureMistakes = observeMistakes(robotCount, parameters);
-    const { spreadMs, timeoutMs, probeMs, suspicionMult, rounds } = parameters;
+    const { spreadMs, timeoutMs, probeMs, suspicionMult, rounds, observeEvery } = parameters;
     const intervalMsMax = Math.min(spreadMs, timeoutMs, probeMs - timeoutMs);
     return (reports, round, timeMs) => {
       const intervalMs = round === 0 ? 0 : timeMs / round;
@@ -205,6 +206,11 @@ const swim: Protocol<SwimParameters, Data, Report> = {
       }
       if (intervalMs > intervalMsMax) {
         notes.push(`the timers fire late unless --gossip-interval is at most ${intervalMsMax}ms`);
+      }
+      if (observeEvery > 1) {
+        notes.push(
+          `with observeEvery, times can be off by ${(observeEvery * intervalMs) / 1000} s`,
+        );
       }
       return { ...detection, ...mistakes, done, note: notes.join("; ") };
     };

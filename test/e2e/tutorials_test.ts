@@ -239,7 +239,7 @@ test("the examples in the guide to observers work", async () => {
   await expectOutput(0, /^dead_links +0 .* 0 to 2,\d+/m);
   await expectOutput(0, /the observer was done/);
   guide.saveFile();
-  await expectOutput(1, /smallest +\d robots.*decided differently/);
+  await expectOutput(1, /smallest +1?\d robots.*decided differently/);
   await expectOutput(1, /violation reproduced/);
   await expectOutput(0, /decided/);
   expect(guide.isFinished).toBe(true);

@@ -9,7 +9,7 @@ const R1 = robotName(0);
 
 /** Creates an assembler for one process and rounds of 100 ms. A report is the number of its round. */
 function setUp(endMs = Infinity) {
-  const assembler = new RoundAssembler(new Map([[R1, endMs]]), 100);
+  const assembler = new RoundAssembler(new Map([[R1, endMs]]), 100, 99);
   const header = { part: 1, partCount: 1, generation: 1, firstRound: 0, isLate: false };
   return {
     assembler,
@@ -36,6 +36,15 @@ test("waits once for a silent process, and then lets its last report stand in", 
   expect(show(0, 1)).toEqual(["0", "wait"]);
   wait(100, 3200);
   expect(show(1, 2, 3)).toEqual(["0?", "0?", "wait"]);
+});
+
+test("waits for the last round until a host could have found a hanging protocol", () => {
+  const { report, wait, show } = setUp();
+  report(0);
+  wait(30_000);
+  expect(show(98, 99)).toEqual(["0?", "wait"]);
+  wait(15_000);
+  expect(show(99)).toEqual(["0?"]);
 });
 
 test("marks dropped and late rounds, and reads no further ahead than it must", () => {

@@ -71,6 +71,7 @@ describe("an observer", () => {
     ["{}", {}, "measured", 5],
     ["{ done: round >= 2 }", {}, "measured", 2],
     ["{ done: true }", { crash: 0.1, crashAtMs: 300 }, "measured", 4],
+    ["{ done: true }", { killEveryMs: 200 }, "measured", 3],
     ["{ done: false }", {}, "timed-out", 5],
     ["{ done: round === 3, violation: round === 3 && 'bad' }", {}, "failed", 3],
     ["{ ratio: round / round }", { robots: 1 }, "measured", 5],
@@ -233,6 +234,10 @@ describe("the built-in protocols", () => {
       in_degree_sd: 0,
       dead_links: 0,
     });
+  });
+
+  test("SWIM says that rare observations distort its times", () => {
+    expect(run("swim:observeEvery=30", { crash: 0.1 }).notes[0]).toContain("off by 3 s");
   });
 
   test("Cyclon names the option that it needs", () => {

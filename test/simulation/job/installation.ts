@@ -50,10 +50,10 @@ const SERVICE_DNS: Edit = {
 };
 
 /** A simulated program cannot create the context in which a protocol file gets its time limit. */
-const NO_LOAD_TIMEOUT: Edit = {
+const NO_CALL_TIMEOUT: Edit = {
   file: "robots/protocols/compile.js",
-  find: 'runInNewContext("choose()",',
-  replace: "choose(",
+  find: 'runInNewContext("call()",',
+  replace: "call(",
 };
 
 /** Age at which the build of other sources is removed. No sweep that uses it runs this long. */
@@ -66,7 +66,7 @@ const STALE_MS = 24 * 3_600_000;
  */
 export async function installJob(edits: readonly Edit[] = []): Promise<string> {
   const hash = createHash("sha256").update(
-    JSON.stringify([SERVICE_DNS, NO_LOAD_TIMEOUT, ...edits]),
+    JSON.stringify([SERVICE_DNS, NO_CALL_TIMEOUT, ...edits]),
   );
   for (const path of findFiles(SOURCES).sort()) hash.update(readFileSync(join(ROOT, path)));
   const directory = join(CACHE, hash.digest("hex").slice(0, 16));
@@ -86,7 +86,7 @@ async function build(root: string): Promise<void> {
   for (const path of [...FILES, CENSUS]) cpSync(join(ROOT, path), join(root, path));
   buildModules(join(root, "dist"));
   await bundleBullmq(join(root, "dist"));
-  applyEdits(root, [SERVICE_DNS, NO_LOAD_TIMEOUT]);
+  applyEdits(root, [SERVICE_DNS, NO_CALL_TIMEOUT]);
 }
 
 async function mutate(root: string, edits: readonly Edit[]): Promise<void> {
