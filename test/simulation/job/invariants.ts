@@ -106,6 +106,8 @@ export class JobInvariants {
   #hasInheritedRobots = false;
   /** The time at which a robot process was last started. */
   #spawnedAtMs = -1;
+  /** Whether a robot process had died or been replaced when an observation ended. */
+  #hasLostRobot = false;
   /** Whether a coordinator has said that a host is gone. */
   #hasLostHost = false;
 
@@ -282,7 +284,7 @@ export class JobInvariants {
     this.#sim.count("runs that may leave hidden words");
   }
 
-  #checkObservation({ observation, robotsAbsentAtStart, restarts, down }: RunResult): void {
+  #checkObservation({ observation, robotsAbsentAtStart, restarts }: RunResult): void {
     const { attempts } = this;
     assert.ok(observation, "the summary has no observation");
     this.#sim.count(
@@ -291,7 +293,7 @@ export class JobInvariants {
     );
     checkCurve(observation, this.#scenario, {
       hasLostHost: this.#hasLostHost,
-      hasLostRobot: robotsAbsentAtStart + restarts + down.length > 0,
+      hasLostRobot: robotsAbsentAtStart + restarts > 0 || this.#hasLostRobot,
       mayLackRows: attempts.lostObservers > 0 && attempts.crashCount(this.#endingFromMs) > 0,
     });
   }
@@ -427,6 +429,13 @@ export class JobInvariants {
     );
     assert.match(line, /"cause":"measured"/);
     assert.ok(!this.#isEndedByUser, `the run goes on after the user has ended it: ${line}`);
+    const { groupCount, crashStop } = this.#scenario;
+    const original = this.robots().filter(
+      ({ robot, generation }) => generation === 1 && !(crashStop && /^r1\b/.test(robot)),
+    );
+    // A process that crashes for good may have died even earlier, which no restart would show.
+    const hasLateCrash = (crashStop?.afterMs ?? 0) > 0;
+    this.#hasLostRobot ||= hasLateCrash || original.length !== groupCount - (crashStop ? 1 : 0);
     this.attempts.isMeasured = true;
     this.#endingFromMs = this.#sim.nowMs();
   }

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Edit } from "../mutants/mutant.ts";
-import { drawCrashStop, drawObserved, drawSingleFailover, type Focus } from "./scenario.ts";
+import { drawCrashStop, drawObserved, drawSingleFailover, type Focus, REDIS } from "./scenario.ts";
 
 export interface JobMutant {
   readonly name: string;
@@ -52,7 +52,13 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
     name: "silent_robot_counts_as_down",
     edits: [{ file: ASSEMBLER, find: '"wait" : last', replace: '"wait" : "down"' }],
     violation: /looks like a crash/,
-    focus: (random) => drawObserved(random, "freeze-robot"),
+    // Any other fault, or a robot that moves to a late host, would excuse the absence.
+    focus: (random) => ({
+      ...drawObserved(random, "freeze-robot"),
+      startDelaysMs: {},
+      latenciesMs: {},
+      faults: { afterMs: 0, durationMs: 1000, hosts: [REDIS], kinds: ["duplicate"] },
+    }),
   },
   {
     // Only a replaced coordinator may give up an attempt that Redis still has.
