@@ -144,7 +144,10 @@ function linearAxis(label: string, min: number, max: number, stepsMax: number): 
 function logAxis(label: string, values: readonly number[], stepsMax: number): FigureAxis {
   const [min, max] = magnitudeExtent(values);
   const [lowest, highest] = extent(values);
-  const magnitudes = logTicks(min, max, lowest < 0 && highest > 0 ? stepsMax / 2 : stepsMax);
+  const round = logTicks(min, max, lowest < 0 && highest > 0 ? stepsMax / 2 : stepsMax);
+  const magnitudes = round
+    .with(0, logEnd(min, round))
+    .with(round.length - 1, logEnd(max, round.toReversed()));
   const ticks = [
     ...(lowest < 0 ? magnitudes.map((tick) => -tick) : []),
     ...(lowest <= 0 && highest >= 0 ? [0] : []),
@@ -152,9 +155,16 @@ function logAxis(label: string, values: readonly number[], stepsMax: number): Fi
   ];
   const texts = ticks.map((tick) => formatTick(tick, 3));
   const axis = numericAxis(label, ticks, texts, true);
-  if (3 * Math.log10(max / min) < stepsMax + 2) return axis;
+  const labeled = axis.ticks.filter(([tick]) => tick === 0 || round.includes(Math.abs(tick)));
+  if (3 * Math.log10(max / min) < stepsMax + 2) return { ...axis, ticks: labeled };
   // Over several decades, the powers of ten are enough.
-  return { ...axis, ticks: axis.ticks.filter(([, text]) => !/^[-0.]*[25]/.test(text)) };
+  return { ...axis, ticks: labeled.filter(([, text]) => !/^[-0.]*[25]/.test(text)) };
+}
+
+/** Ends an axis at its outer tick, or at the extreme value if most of a long step would be empty. */
+function logEnd(value: number, [outer = value, inner = outer]: readonly number[]): number {
+  const decadesTo = (tick: number): number => Math.abs(Math.log10(tick) - Math.log10(value));
+  return decadesTo(outer) > Math.max(1, decadesTo(inner)) ? value : outer;
 }
 
 function logTicks(min: number, max: number, stepsMax: number): number[] {

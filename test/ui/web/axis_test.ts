@@ -17,11 +17,13 @@ test.each([
   ["very large", [1e300, 2.5e300], "linear", "0 1e300 2e300 3e300"],
   ["counting", Array.from({ length: 3000 }, (_, i) => i), "linear", "0 1,000 2,000 3,000"],
   ["decaying to 0", [1, 1e-100, 1e-300, 0], "log", "0 1e-300 1e-200 1e-100 1"],
+  ["just beyond a long step", [4.5, 1e-9, 5e-16], "log", "1e-15 1e-10 1e-5 1"],
   ["negative and decaying", [-1, -1e-7, -1e-14], "log", "-1 -1e-5 -1e-10 -1e-15"],
   ["alternating and decaying", [1, -1e-5, 1e-9], "log", "-1 -1e-5 -1e-10 0 1e-10 1e-5 1"],
 ])("labels values that are %s", (_, values, type, texts) => {
   const axis = fittedAxis("", values, { stepsMax: 4 });
   expect([axis.type, axis.ticks.map(([, text]) => text).join(" ")]).toEqual([type, texts]);
+  expect(values.filter((value) => value < axis.domain[0] || value > axis.domain[1])).toEqual([]);
 });
 
 test("keeps any finite values in order, between a few ticks", () => {
