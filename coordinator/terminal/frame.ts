@@ -40,6 +40,8 @@ export interface FrameOptions extends SpreadOptions {
   readonly nowMs: number;
   /** The last line that was printed above the frame. It is repeated if it has scrolled away. */
   readonly lastNote?: string | undefined;
+  /** Whether this frame stays on the screen above the summary. @default false */
+  readonly isLast?: boolean;
   readonly revealed?: RevealedWords | undefined;
 }
 
@@ -147,7 +149,9 @@ function observedSections(view: RunView, options: FrameOptions): Sections {
     table: processLines,
     tableLinesPreferred: TABLE_LINES_MIN,
     progress: roundLine(view),
-    result: (lines) => observationLines(view.tally.sketch, { ...options, lines, indent: 1 }),
+    // The summary has the same table.
+    result: (lines) =>
+      options.isLast ? [] : observationLines(view.tally.sketch, { ...options, lines, indent: 1 }),
     resultLinesMax: options.lines,
   };
 }

@@ -107,6 +107,7 @@ export class TerminalView implements RunDisplay {
       trail: this.#trail.samples,
       glyphs,
       lastNote: this.#lastNote,
+      isLast,
       revealed: this.#revealer.next(view, isLast),
     });
     this.#painter.paint(

@@ -11,6 +11,7 @@ import type { RunResult } from "../../../coordinator/results/run_result.ts";
 import { simCommandOf } from "../../../coordinator/results/sim_command.ts";
 import { frame } from "../../../coordinator/terminal/frame.ts";
 import { PlainView } from "../../../coordinator/terminal/plain_view.ts";
+import { TerminalView } from "../../../coordinator/terminal/terminal_view.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { curveCsv } from "../../../lib/gossip/observation.ts";
 import { observedEvent } from "../../../lib/gossip/observed_event.ts";
@@ -103,6 +104,15 @@ test("the live terminal and the plain lines show the numbers and the marked roun
     "round 3 of 1,000, 2 robots up: drift -1e-9; reports were missing in 1 round",
   );
   expect(screen + plain).not.toMatch(SECRET_TERMS);
+
+  const terminal = Object.assign(out.setEncoding("utf8"), { isTTY: true, columns: 80, rows: 24 });
+  const live = new TerminalView(terminal, { glyphs: UNICODE, color: false });
+  live.update(view);
+  expect(String(out.read())).toContain("drift");
+  // A new width makes the view paint every line again.
+  terminal.columns = 90;
+  live.close();
+  expect(String(out.read()), "the summary has the table").not.toContain("drift");
 });
 
 test("status and inspect show the rounds that Redis still has", async () => {
