@@ -7,6 +7,7 @@ import { formatDuration, formatThousands, pluralize } from "../../lib/format.ts"
 import { createProgressView } from "../../ui/terminal/progress.ts";
 import { canRedraw } from "../../ui/terminal/terminal.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
+import { isObserved } from "../../lab/experiment/combination.ts";
 import type { ExperimentRow, RunBatch, RowJournal } from "../../lab/experiment/rows.ts";
 import type { BatchProgress } from "../../lab/experiment/runner.ts";
 
@@ -66,7 +67,7 @@ export class ExperimentProgress implements BatchProgress {
       run.times.finished += 1;
       run.times.finishedMs += performance.now() - run.startMs;
       this.#done += 1;
-      if (status === "failed") this.#onFailure(notes[0]!);
+      if (status === "failed") this.#onFailure(batch, notes[0]!);
     };
   }
 
@@ -76,8 +77,10 @@ export class ExperimentProgress implements BatchProgress {
   }
 
   /** Reports a new reason at once, so that the user need not wait for every run to fail. */
-  #onFailure(reason: string): void {
+  #onFailure({ mode, combination }: RunBatch, reason: string): void {
     this.#failures += 1;
+    // Unless a run succeeds, `firstRunsCheck` is about to end the experiment with this error.
+    if (mode === "simulated" && isObserved(combination) && this.#failures === this.#done) return;
     if (this.#reasons.has(reason) || this.#reasons.size === FAILURE_NOTICES_MAX) return;
     this.#reasons.add(reason);
     this.#view.close();

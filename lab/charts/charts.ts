@@ -22,6 +22,7 @@ import {
 } from "./figure.ts";
 import { curveMarks, observedAxis } from "./observed.ts";
 import {
+  chartedCosts,
   type CombinationSummary,
   costPeriods,
   describeMeasure,
@@ -108,7 +109,10 @@ export function withDefaults(summary: ExperimentSummary, view: ChartView): Resol
   return {
     measure,
     factor: factor?.name ?? "",
-    cost: measureOf(measure, summary).kind === "reliability" ? "traffic" : "messages_per_robot",
+    cost:
+      measureOf(measure, summary).kind === "reliability"
+        ? "traffic"
+        : (chartedCosts(summary)[0] ?? "messages_per_robot"),
     ...view,
   };
 }

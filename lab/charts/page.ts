@@ -8,6 +8,7 @@ import { html, type Html, type HtmlPart } from "../../ui/web/html.ts";
 import { dataElement, renderDocument } from "../../ui/web/page.ts";
 import { loadPageScript } from "../../ui/web/page_script.ts";
 import {
+  chartedCosts,
   type CombinationSummary,
   costPeriods,
   describeMeasure,
@@ -46,7 +47,7 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
   const measures = [summary.measure, ...measureNames(summary)].filter(
     (name, i, all) => all.map(describe).indexOf(describe(name)) === i,
   );
-  const costs = measureNames(summary).filter((name) => measureOf(name, summary).kind === "cost");
+  const costs = chartedCosts(summary);
   const logX = html`<label><input type="checkbox" name="isLogX" /> Log x</label>`;
   const logY = html`<label><input type="checkbox" name="isLogY" /> Log y</label>`;
   const controls = [
@@ -55,6 +56,7 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
   ];
   const curves = summary.observedNames
     ?.filter((name) => combinations.some(({ observed }) => observed!.curves[name]?.mean.length))
+    .toSorted((a, b) => Number(b === summary.measure) - Number(a === summary.measure))
     .map((name) => chartSection(`curve-${name}`, `Curve of ${name}`, [logX, logY]));
   return renderDocument({
     kind: "experiment",
@@ -67,8 +69,8 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
       <p>${settings.join(" · ")}</p>
       <pre tabindex="0">${command}</pre>
       <p class="hint">
-        Simulated runs took the fast path, without invariant checks. The <code>command</code> column
-        of the CSV file repeats any run with the checks.
+        Simulated runs took the fast path, which checks ${curves ? "only the observer's" : "no"}
+        invariants. The <code>command</code> column of the CSV file repeats any run with all checks.
       </p>
       ${
         warnings.length > 0 &&
@@ -79,7 +81,7 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
       ${chartSection("measurement", "Measurement", [controls, logX, logY])}
       ${theoryNotes.map((note) => html`<p class="hint">${note}</p>`)}
       ${curves ?? chartSection("coverage", "Coverage", logX)}
-      ${chartSection("cost", "Cost", [select("Cost", "cost", costs, describe), logX, logY])}
+      ${costs.length > 0 && chartSection("cost", "Cost", [select("Cost", "cost", costs, describe), logX, logY])}
       <h2>All combinations</h2>
       <p class="hint">
         Each value is a mean with its 95% confidence

@@ -184,6 +184,8 @@ export function measureOf(
   { observedNames }: ExperimentSubject,
 ): { label: string; kind: "speed" | "cost" | "reliability" | "milestone" | "observed" } {
   if (observedNames && !TOTAL_NAMES.includes(name)) return { label: name, kind: "observed" };
+  if (observedNames && name === "rounds")
+    return { label: "rounds (ticks per robot)", kind: "speed" };
   return MEASURES[name as keyof typeof MEASURES];
 }
 
@@ -212,6 +214,18 @@ export function describeMeasure(name: MeasureName, summary: ExperimentSummary): 
     period === "total" ? "in total" : toTarget,
   );
   return `${label} ${periods.join(" or ")}`.trim();
+}
+
+/** Returns the costs that the page offers. It omits those that are equal in all observed runs. */
+export function chartedCosts(summary: ExperimentSummary): MeasureName[] {
+  const costs = measureNames(summary).filter((name) => measureOf(name, summary).kind === "cost");
+  if (!summary.observedNames) return costs;
+  return costs.filter((name) => {
+    const all = summary.combinations.flatMap(({ estimates }) => estimates[name] ?? []);
+    return all.some(
+      ({ mean, margin }) => mean !== all[0]!.mean || (margin ?? 0) > ROUNDING_ERROR * mean,
+    );
+  });
 }
 
 /** Returns the distinct periods that the costs of an experiment cover. */

@@ -1,5 +1,5 @@
 /**
- * Checks the value of `--measure`. An observer's names are unknown until it has run.
+ * Checks the value of `--measure`, and the first runs of an observer, which reveal its names.
  *
  * @module
  */
@@ -26,10 +26,11 @@ export function checkSecretMeasure(measure: string, coverage: number): void {
 
 /**
  * Returns a function to call whenever the journal has changed. Once every combination has a simulated
- * run, it throws a `UserError` (exit code 2) if no observer has returned the name.
+ * run, it throws a `UserError` (exit code 2) if all runs have failed, or if no observer has returned
+ * the name `measure`.
  */
-export function observedMeasureCheck(
-  measure: string,
+export function firstRunsCheck(
+  measure: string | undefined,
   batches: readonly RunBatch[],
   journal: RowJournal,
 ): () => void {
@@ -40,6 +41,9 @@ export function observedMeasureCheck(
     const firstRows = simulated.map((batch) => journal.get(batch, batch.seeds[0]!));
     if (firstRows.includes(undefined)) return;
     isDecided = true;
+    const rows = simulated.flatMap((batch) => journal.rowsOf(batch));
+    if (rows.every(({ status }) => status === "failed")) throw new UserError(rows[0]!.notes[0]!, 2);
+    if (measure === undefined) return;
     const names = [...journal.observedNames(batches), ...TOTAL_NAMES];
     // A run that failed might have returned the name, and its own error matters more.
     if (names.includes(measure) || firstRows.some((row) => row!.status === "failed")) return;

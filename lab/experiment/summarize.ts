@@ -225,10 +225,14 @@ function describeProblems(
   const isExpected =
     measureOf(measure, subject).kind === "reliability" &&
     count("died-out") + count("disconnected") === rows.length;
-  const failedFirst = rows.toSorted((a, b) => severityOf(b) - severityOf(a));
+  const failedFirst = rows.toSorted(
+    (a, b) => Number(b.status === "failed") - Number(a.status === "failed"),
+  );
+  // A violation is the first note of its row. Its round and details vary, so one stands for all.
+  const violation = rows.find(({ status }) => status === "violated")?.notes[0];
   const notes = [
     ...Map.groupBy(
-      failedFirst.flatMap((row) => row.notes),
+      failedFirst.flatMap((row) => row.notes.slice(row.status === "violated" ? 1 : 0)),
       (note) => note,
     ),
   ];
@@ -238,7 +242,14 @@ function describeProblems(
     causes.length > 0 &&
       !isExpected &&
       (subject.observedNames
-        ? `${unsuccessful} did not end normally: ${causes.join(", ")}. The means include the last values of every run that did not fail.`
+        ? [
+            `${unsuccessful} did not end normally: ${causes.join(", ")}.`,
+            count("timed-out") + count("violated") > 0 &&
+              "The means include runs that timed out or had a violation.",
+            violation && `In one of them, ${violation}`,
+          ]
+            .filter(Boolean)
+            .join(" ")
         : `${unsuccessful} did not converge: ${causes.join(", ")}. Means of the rounds, time or costs to converge omit such runs.`),
     measureOf(measure, subject).kind === "observed" &&
       rows.every(({ values }) => values[measure] === undefined) &&
@@ -251,8 +262,4 @@ function describeProblems(
     notes.length > NOTES_MAX &&
       `The CSV file has ${pluralize(notes.length - NOTES_MAX, "more note")}.`,
   ].filter((sentence) => sentence !== false);
-}
-
-function severityOf({ status }: ExperimentRow): number {
-  return ["violated", "failed"].indexOf(status);
 }

@@ -80,6 +80,44 @@ test("gives each ending a status, and a violation its values and a command that 
   expect(repeated).toMatchObject({ code: 1, stdout: expect.stringContaining("two leaders") });
 });
 
+test("stops with one error if the first seed fails in every combination", async () => {
+  const cwd = directoryWithProtocol();
+  const args = argumentsFor("--protocol mine.mjs:end=error --loss 0,0.1 --jobs 1");
+  const { code, stdout, stderr } = await hearsayInProcess(args, { cwd });
+  expect([code, stdout, stderr.match(/planned/g)]).toEqual([2, "", ["planned"]]);
+  expect(readFileSync(join(cwd, "out.jsonl"), "utf8").match(/"id"/g)).toHaveLength(2);
+});
+
+test("gives one warning for violations in different rounds", async () => {
+  const cwd = tempDirectory();
+  writeFileSync(
+    join(cwd, "mine.mjs"),
+    OBSERVED_PROTOCOL.replace("round === 2", "round > 9 * draw"),
+  );
+  const { summary } = await experiment("--protocol mine.mjs:end=violation --jobs 1", cwd);
+  expect(summary.warnings).toEqual([
+    expect.stringMatching(/10 violated\. The means include .* violation\. .*two leaders$/),
+    "In 10 runs: a remark",
+  ]);
+  expect(summaryLines(summary, {}).join(" ")).toMatch(
+    /counts ticks.*only the observer's invariants/,
+  );
+});
+
+test.each([
+  ["mine.mjs", "spike", false],
+  ["push-sum", "spread", true],
+])(
+  "the page of %s starts with the curve of %s, and charts only costs that vary",
+  async (protocol, measure, hasCost) => {
+    const cwd = directoryWithProtocol();
+    await experiment(`--protocol ${protocol} --measure ${measure} --jobs 1`, cwd);
+    const { document } = parseHTML(readFileSync(join(cwd, "out.html"), "utf8"));
+    expect(document.querySelector("[id^=curve-]")!.id).toBe(`curve-${measure}`);
+    expect(document.querySelector("#cost") !== null).toBe(hasCost);
+  },
+);
+
 test("refuses a misspelled measurement after the first seed, and reuses those runs", async () => {
   const cwd = tempDirectory();
   const options = "--protocol push-sum --loss 0,0.1 --jobs 1 --measure";
