@@ -43,6 +43,19 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
     focus: (random) => drawObserved(random, "kill-coordinator"),
   },
   {
+    // A replaced coordinator may lack rows only if Redis has crashed too.
+    name: "curve_skips_a_row",
+    edits: [
+      {
+        file: "coordinator/observer/observation_loop.js",
+        find: "update !== undefined",
+        replace: "update !== undefined && round !== 3",
+      },
+    ],
+    violation: /the curve has the rounds/,
+    focus: (random) => drawObserved(random, "kill-coordinator"),
+  },
+  {
     name: "stand_ins_not_marked",
     edits: [{ file: ASSEMBLER, find: "snapshot.round !== round ||", replace: "" }],
     violation: /old reports is not marked/,
