@@ -116,6 +116,10 @@ export class InFlight {
     return this.#references[slot * REFERENCES_PER_SLOT + UPDATE] as SecretUpdate | undefined;
   }
 
+  data(slot: number): string | undefined {
+    return this.#references[slot * REFERENCES_PER_SLOT + DATA] as string | undefined;
+  }
+
   /** Returns the ID of the message in a slot. */
   messageId(slot: number, from: RobotId): MessageId {
     return messageId({
@@ -141,7 +145,7 @@ export class InFlight {
     into.summary = this.summary(slot);
     into.update = this.update(slot);
     into.name = this.#references[slot * REFERENCES_PER_SLOT + NAME] as string | undefined;
-    into.data = this.#references[slot * REFERENCES_PER_SLOT + DATA] as string | undefined;
+    into.data = this.data(slot);
   }
 
   drop(slot: number): void {

@@ -18,6 +18,7 @@ export class Prefetcher {
   readonly #inFlight: InFlight;
   readonly #processes: SimulatedProcesses;
   readonly #activity: ProtocolActivity | undefined;
+  readonly #ticks: Int32Array;
   readonly #robots = new Int32Array(BATCH_MAX);
   readonly #slots = new Int32Array(BATCH_MAX);
 
@@ -26,17 +27,19 @@ export class Prefetcher {
     inFlight: InFlight,
     processes: SimulatedProcesses,
     activity: ProtocolActivity | undefined,
+    ticks: Int32Array,
   ) {
     this.#population = population;
     this.#inFlight = inFlight;
     this.#processes = processes;
     this.#activity = activity;
+    this.#ticks = ticks;
   }
 
   /** Loads the messages of a batch, and the nodes that will handle it, into the CPU cache. */
   prefetch({ size, kinds, subjects }: EventBatch): void {
     const population = this.#population;
-    const { roster, keys } = population;
+    const { roster, keys, generations } = population;
     const inFlight = this.#inFlight;
     const robots = this.#robots;
     const slots = this.#slots;
@@ -48,6 +51,7 @@ export class Prefetcher {
     }
     // The shorter a loop's body is, the more of its reads overlap.
     let sum = 0;
+    for (let i = 0; i < count; i++) sum ^= generations[robots[i]!]! ^ this.#ticks[robots[i]!]!;
     for (let i = 0; i < messages; i++) robots[count++] = inFlight.to(slots[i]!);
     for (let i = 0; i < count; i++) sum ^= roster.at(robots[i]!).length;
     for (let i = 0; i < count; i++) {
@@ -66,6 +70,7 @@ export class Prefetcher {
       sum ^= Number(typeof inFlight.summary(slots[i]!) === "object");
       sum ^= Number(typeof inFlight.update(slots[i]!) === "object");
     }
+    for (let i = 0; i < messages; i++) sum ^= inFlight.data(slots[i]!)?.length ?? 0;
     this.sink = sum ^ population.prefetch(robots, count);
   }
 }

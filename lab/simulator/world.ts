@@ -174,11 +174,12 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
       this.medium.inFlight,
       this.processes,
       this.activity,
+      this.#ticks,
     );
     do {
       wheel.take(batch, LOOKAHEAD_US);
       // Only a large cluster has large batches, and a small one fits in the cache anyway.
-      if (batch.size >= BATCH_MAX / 2) prefetcher.prefetch(batch);
+      if (batch.size >= BATCH_MAX / 4) prefetcher.prefetch(batch);
     } while (batch.size > 0 && this.#performBatch(batch));
     return this.#goal.finish();
   }
