@@ -37,6 +37,8 @@ export interface WorldState {
   readonly neverHeals: boolean;
   /** Whether a permanent crash is still to come. */
   readonly hasPendingCrashes: boolean;
+  /** The indexes of all robots, in the order in which visiting them is fastest. */
+  readonly startOrder: Int32Array;
   readonly medium: Medium;
   readonly processes: SimulatedProcesses;
   readonly activity: ProtocolActivity | undefined;

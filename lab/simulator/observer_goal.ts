@@ -70,13 +70,16 @@ export class ObserverGoal implements RunGoal {
 
   #collectReports(): Map<number, unknown> {
     const { population, faults } = this.#options;
-    const { activity, processes, nowUs } = this.#world;
-    const reports = new Map<number, unknown>();
-    for (let robot = 0; robot < population.size; robot++) {
+    const { activity, processes, nowUs, startOrder } = this.#world;
+    const byIndex: unknown[] = [];
+    byIndex.length = population.size;
+    for (const robot of startOrder) {
       if (!processes.isAlive(robot)) continue;
       activity!.enter("tick");
-      reports.set(robot + 1, population.robot(robot)!.report(faults.clockMs(robot, nowUs)));
+      byIndex[robot] = population.robot(robot)!.report(faults.clockMs(robot, nowUs));
     }
+    const reports = new Map<number, unknown>();
+    byIndex.forEach((report, robot) => reports.set(robot + 1, report));
     return reports;
   }
 }

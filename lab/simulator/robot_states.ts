@@ -143,7 +143,10 @@ export class SharedState implements RobotStates {
   readonly #robot: SecretRobot;
   readonly #replica: SecretReplica;
   readonly #protocol: ProtocolBehavior | undefined;
-  readonly #protocolStates: (ProtocolState | undefined)[] = [];
+  /** In the order of the robots' first starts, which the garbage collector then keeps in memory. */
+  readonly #protocolStates: ProtocolState[] = [];
+  /** The position of each robot in that list. */
+  readonly #slots: Int32Array;
   readonly #config: RobotConfig;
   /**
    * Two views of one table. A robot's row has its engine state, a flag that says whether it is up,
@@ -161,7 +164,7 @@ export class SharedState implements RobotStates {
     this.#config = config;
     this.#replica = makeReplica(config, roster.at(0));
     this.#protocol = config.runner?.createBehavior(this.#replica);
-    if (this.#protocol) this.#protocolStates.length = scenario.robots;
+    this.#slots = new Int32Array(this.#protocol ? scenario.robots : 0);
     this.#robot = makeRobot(config, this.#replica, this.#protocol, roster.at(0), 0, 0);
     this.#width = 2 * Math.ceil((KNOWN + scenario.words / 32) / 2);
     this.#integers = new Int32Array(scenario.robots * this.#width);
@@ -193,7 +196,9 @@ export class SharedState implements RobotStates {
     fresh.suspend(this.#floats, row / 2);
     this.#integers[row + IS_UP] = 1;
     this.#integers.fill(0, row + KNOWN, row + this.#width);
-    if (this.#protocol) this.#protocolStates[index] = new ProtocolState();
+    if (this.#protocol === undefined) return;
+    if (generation === 1) this.#slots[index] = this.#protocolStates.length;
+    this.#protocolStates[this.#slots[index]!] = new ProtocolState();
   }
 
   end(index: number): void {
@@ -211,14 +216,13 @@ export class SharedState implements RobotStates {
     }
     if (this.#protocol === undefined) return sum;
     // Each loop follows the references one step further. Testing a type reads the object.
+    const slots = this.#slots;
     const states = this.#protocolStates;
-    for (let i = 0; i < count; i++) sum ^= Number(typeof states[indexes[i]!] === "object");
-    for (let i = 0; i < count; i++) {
-      const state = states[indexes[i]!];
-      sum ^= Number(typeof state?.handlers === "object") ^ (state?.facade?.wordCount ?? 0);
-    }
+    for (let i = 0; i < count; i++) sum ^= Number(typeof states[slots[indexes[i]!]!] === "object");
     for (let i = 0; i < count; i++)
-      sum ^= Number(typeof states[indexes[i]!]?.handlers?.onMessage === "function");
+      sum ^= Number(typeof states[slots[indexes[i]!]!]?.handlers === "object");
+    for (let i = 0; i < count; i++)
+      sum ^= Number(typeof states[slots[indexes[i]!]!]?.handlers?.onMessage === "function");
     return sum;
   }
 
@@ -227,7 +231,7 @@ export class SharedState implements RobotStates {
     const row = index * this.#width;
     this.#robot.resume(index, this.#floats, row / 2);
     this.#replica.resume(this.#robot.id, this.#integers, row + KNOWN);
-    if (this.#protocol) this.#protocol.state = this.#protocolStates[index]!;
+    if (this.#protocol) this.#protocol.state = this.#protocolStates[this.#slots[index]!]!;
     this.#loaded = index;
   }
 

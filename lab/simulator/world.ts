@@ -64,6 +64,7 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
   /** Absent for anti-entropy, which never stops and sends a bounded number of messages. */
   readonly activity: ProtocolActivity | undefined;
   readonly timeline = new GossipTimeline();
+  readonly startOrder: Int32Array;
   readonly neverHeals: boolean;
   readonly #options: WorldOptions;
   readonly #goal: RunGoal;
@@ -108,6 +109,7 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
     this.#blocks = isAntiEntropy(protocol)
       ? new PeerBlocks({ robotsPerProcess, fanout: protocol.parameters.fanout })
       : undefined;
+    this.startOrder = this.#chooseStartOrder();
     this.#ticks = new Int32Array(this.#robots);
     this.#skipped = new Set((scenario.skippedTicks ?? []).map(tickKey));
     this.timeline.originMs = 0;
@@ -220,6 +222,19 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
     return this.#crashes.survives(robot) ? this.sample() : this.#unmeasured;
   }
 
+  /**
+   * Robots lie in memory in the order in which they start. A large observed run keeps all of them
+   * busy, so it starts them in the order of their ticks, which then read memory sequentially.
+   */
+  #chooseStartOrder(): Int32Array {
+    const { scenario } = this.#options;
+    const order = new Int32Array(this.#robots).map((_, robot) => robot);
+    if (hasWinner(scenario) || scenario.synchronous || this.#robots < LARGE_CLUSTER_ROBOTS)
+      return order;
+    const phases = Float64Array.from(order, (robot) => this.#tickPhase(robot, 1));
+    return order.sort((a, b) => phases[a]! - phases[b]!);
+  }
+
   #start(): void {
     const { wheel, faults } = this.#options;
     for (const [index, { atMs }] of this.#crashes.schedule.entries()) {
@@ -227,12 +242,12 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
       if (atUs === 0) this.#crashStop(index);
       else if (atUs <= WHEEL_US_MAX) wheel.schedule(atUs, EVENT.crashStop, index, 0);
     }
-    for (let robot = 0; robot < this.#robots; robot++) {
+    for (const robot of this.startOrder) {
       const lateMs = this.#healed ? 0 : faults.lifecycle.lateStartMs(robot);
       if (lateMs > 0) wheel.schedule(Math.round(lateMs * 1000), EVENT.begin, robot, 0);
       else this.processes.begin(robot, 0);
     }
-    for (let robot = 0; robot < this.#robots; robot++)
+    for (const robot of this.startOrder)
       if (this.processes.isAlive(robot)) this.#startProtocol(robot);
     this.#scheduleFaults(0);
     if (!this.#healed && !this.neverHeals) wheel.schedule(this.#healUs, EVENT.heal, 0, 0);
@@ -411,8 +426,10 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
 
   #onStart(robot: number): void {
     const { population, wheel, scenario } = this.#options;
-    const phaseUs = scenario.synchronous ? 0 : Math.floor(this.#tickPhase(robot) * this.#gossipUs);
     const generation = population.generations[robot]!;
+    const phaseUs = scenario.synchronous
+      ? 0
+      : Math.floor(this.#tickPhase(robot, generation) * this.#gossipUs);
     wheel.schedule(
       this.#nowUs + Math.max(phaseUs, this.#nowUs === 0 ? 0 : LOOKAHEAD_US),
       EVENT.tick,
@@ -436,9 +453,9 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
   }
 
   /** Returns the fraction of the gossip interval after which a robot first ticks. */
-  #tickPhase(robot: number): number {
+  #tickPhase(robot: number, generation: number): number {
     const { population } = this.#options;
-    this.#peers.select(population.keys[robot]!, population.generations[robot], TICK_PHASE_KEY);
+    this.#peers.select(population.keys[robot]!, generation, TICK_PHASE_KEY);
     const draw = this.#peers.next();
     // Ticking in index order makes memory access sequential.
     return this.#ticksInOrder ? (robot + draw) / this.#robots : draw;

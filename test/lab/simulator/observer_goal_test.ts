@@ -62,6 +62,15 @@ describe("an observer", () => {
     expect(run(file).values).toEqual({ length: 1 });
   });
 
+  test("gets each robot's own report in ascending order, also in a large run with restarts", () => {
+    const file = fileWith(
+      "{ violation: [...reports].some(([id, own], i, all) => id !== own || id < all[i - 1]?.[0]) && 'mixed up' }",
+      "report: () => (state ||= robot.id), onTick() {}",
+    );
+    const { ending, outcome } = run(file, { robots: 1000, killEveryMs: 20 });
+    expect([ending.kind, outcome.generations! > 1000]).toEqual(["measured", true]);
+  });
+
   test("does not change the trace", () => {
     const [often, rarely] = [1, 7].map((step) => run(`cyclon:rounds=9:observeEvery=${step}`));
     expect(often!.outcome.traceHash).toBe(rarely!.outcome.traceHash);

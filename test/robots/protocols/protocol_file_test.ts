@@ -139,6 +139,7 @@ describe("the interface", () => {
       'robot.send(2, "a", { data: { a: new Set() } })',
       "data must be JSON, got a value of type Set",
     ],
+    ["robot.value = 1", "not extensible"],
     ['robot.send(2, "a", { data: [NaN] })', "data must be JSON, got NaN"],
     ['robot.send(2, "a", { data: "é".repeat(32768) })', "at most 65,536 bytes of JSON, got 65,538"],
     ['for (let i = 0; i < 1e5; i++) robot.send(2, "a")', "message storm"],
