@@ -85,6 +85,8 @@ export class RoundReporter {
     const parts = encodeParts(collect(dueAtMs));
     // A report that throws ends the run.
     if (this.#isClosed) return;
+    // All due rounds get the same reports, so they are as old as the first of those rounds.
+    const ageMs = nowMs - this.#timeOf(this.#nextRound);
     let round: number | undefined = this.#nextRound;
     for (
       ;
@@ -93,7 +95,7 @@ export class RoundReporter {
     ) {
       const atMs = this.#timeOf(round);
       // Round 0 precedes all gossip, however long the robots take to start.
-      const isLate = (round > 0 && nowMs - atMs > LATE_MS_MAX) || dueAtMs - atMs > gossipMs / 2;
+      const isLate = (round > 0 && ageMs > LATE_MS_MAX) || dueAtMs - atMs > gossipMs / 2;
       this.#enqueue(round, parts, isLate);
     }
     this.#nextRound = round;

@@ -130,7 +130,7 @@ test("a paused process counts as up, and its rounds are marked", LONG, async () 
   );
   const { curve } = (await finish(running)).observation!;
   expect(curve.filter(({ robotsUp }) => robotsUp !== 2)).toEqual([]);
-  expect(curve.filter(({ missingReports }) => missingReports > 0).length).toBeGreaterThan(20);
+  expect(curve.filter(({ missingReports }) => missingReports > 0).length).toBeGreaterThan(45);
 });
 
 test("a slow observer adds nothing to the costs", LONG, async () => {
