@@ -129,19 +129,28 @@ export class ObserverRunner {
 
   #call(reports: Map<number, unknown>, round: number, timeMs: number): Record<string, unknown> {
     if (reports.size === 0) return {};
-    const { choice, module, robots } = this.#options;
-    // The file is evaluated again, so that the observer shares no variable with a robot.
-    const observer = (this.#observer ??= evaluateProtocol(choice, module).observe!(robots, {
-      ...choice.parameters,
-    }));
-    if (typeof observer !== "function")
-      throw new Error(
-        `observe must return a function, as in observe: () => (reports) => ({ up: reports.size }), got ${quote(observer)}`,
-      );
+    const observer = (this.#observer ??= this.#createObserver());
     const result: unknown = observer(reports, round, timeMs);
     if (isObject(result) && !(Symbol.iterator in result)) return result;
     const found = result instanceof Map ? "a Map" : quote(result);
     throw new Error(`it must return an object such as { error: 0.1 }, got ${found}`);
+  }
+
+  #createObserver(): ProtocolObserver {
+    const { choice, module, robots } = this.#options;
+    const rule =
+      "observe(robotCount, parameters) must return a function, as in observe: () => (reports) => ({ up: reports.size })";
+    let observer: unknown;
+    try {
+      // The file is evaluated again, so that the observer shares no variable with a robot.
+      observer = evaluateProtocol(choice, module).observe!(robots, { ...choice.parameters });
+    } catch (error) {
+      // This happens if `observe` takes the number of robots for the reports.
+      if (error instanceof Error) error.message = `${rule}, but it threw: ${error.message}`;
+      throw error;
+    }
+    if (typeof observer !== "function") throw new Error(`${rule}, got ${quote(observer)}`);
+    return observer as ProtocolObserver;
   }
 
   #endingOf(row: Omit<ObservedRound, "values">, isDone: boolean): RunEnding | undefined {
@@ -178,7 +187,10 @@ export class ObserverRunner {
       // A ratio is often 0 / 0 until something has happened. Any later, it is a mistake.
       if (typeof value === "number" && !isFinal && !this.#names.get(name)) continue;
       const found = typeof value === "bigint" ? `${value}n` : quote(value);
-      throw new Error(`${name} must be a finite number, or undefined for no value, got ${found}`);
+      const advice = typeof value === "number" ? "; check for a division by zero" : "";
+      throw new Error(
+        `${name} must be a finite number, or undefined for no value, got ${found}${advice}`,
+      );
     }
     return values;
   }
@@ -188,7 +200,9 @@ export class ObserverRunner {
       throw new Error(
         `a name must be a letter and up to 31 more letters, digits or _, got ${quote(name)}`,
       );
-    if (RESERVED_NAMES.has(name) || PARAMETER_COLUMN.test(name) || name in Object.prototype)
+    if (name in Object.prototype)
+      throw new Error(`the name ${name} is a property of every object; choose another`);
+    if (RESERVED_NAMES.has(name) || PARAMETER_COLUMN.test(name))
       throw new Error(`the name ${name} is reserved for a column of the results; choose another`);
     if (this.#names.size === NAMES_MAX)
       throw new Error(`it returns more than ${NAMES_MAX} names, such as ${name}`);

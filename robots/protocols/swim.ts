@@ -195,7 +195,7 @@ const swim: Protocol<SwimParameters, Data, Report> = {
       // Only the last round may say `false`, because a robot that is down could still restart.
       let done: boolean | undefined;
       if (reports.size === robotCount) {
-        notes.push("no robot is down so far; detection needs a crash, as with --crash 0.1");
+        notes.push("every robot is up; detection needs one that stays down, as with --crash 0.1");
       } else if (detection.detected === 1) {
         done = true;
       } else if (round === rounds && outageMsMax < suspicionMult * probeMs) {

@@ -144,6 +144,7 @@ describe("bad input", () => {
     ["undefined", "must return an object"],
     ["reports", "got a Map"],
     ["{ rounds: 1 }", "the name rounds is reserved"],
+    ["{ constructor: 1 }", "a property of every object"],
     ["{ 'a,b': 1 }", "a name must be"],
     [
       "Object.fromEntries([...reports.keys()].map((id) => ['a' + id + round, 1]))",
@@ -151,7 +152,7 @@ describe("bad input", () => {
     ],
     ["{ a: '1' }", 'round 0: a must be a finite number, or undefined for no value, got "1"'],
     ["{ a: NaN }", /round 5: a must be .* got NaN/],
-    ["{ a: 1 / (2 - round) }", /round 2: a must be .* got Infinity/],
+    ["{ a: 1 / (2 - round) }", /round 2: a must be .* got Infinity; check for a division/],
     ["{ done: 1 }", "done must be true or false"],
     ["{ violation: true }", "violation must be a string"],
   ] as const)("rejects an observer that returns %s", ([result, error]) => {
@@ -169,6 +170,16 @@ describe("bad input", () => {
   ])("rejects the handler %s", ([handlers, error]) => {
     expect(() => run(fileWith("{}", handlers))).toThrow(error);
   });
+
+  test.for([
+    ["({ up: reports.size })", /must return a function, as in .* got \{/],
+    ["({ sum: reports.get(1) })", /must return a function, .* threw: reports.get .*mine\.js:3\)$/],
+  ] as const)(
+    "explains an observe that lacks its outer function and returns %s",
+    ([body, error]) => {
+      expect(() => run(fileWith("{}", "", `observe: (reports) => ${body}`))).toThrow(error);
+    },
+  );
 
   test("lowers the limit of a report if there are many robots", () => {
     const file = fileWith("{}", "report: () => 'x'.repeat(40000)");
