@@ -41,11 +41,15 @@ export const CURVE_COLUMNS = ["round", "time_ms", "robots_up", "missing_reports"
 
 const SIGNIFICANT_DIGITS = 4;
 
+/** Enough to show that one robot in a million is missing from a fraction. */
+const DIGITS_BELOW_ONE = 7;
+
 /** Formats a value of any sign and size: `-0.3142`, `12,346`, `4.2e-9`, or `-` if there is none. */
 export function formatObserved(value: number | undefined): string {
   if (value === undefined) return "-";
   const size = Math.abs(value);
   const rounded = Number(value.toPrecision(SIGNIFICANT_DIGITS));
+  if (rounded === 1 && value < 1) return String(Number(value.toPrecision(DIGITS_BELOW_ONE)));
   if (size !== 0 && (size < 1e-3 || size >= 1e9)) return rounded.toExponential().replace("+", "");
   return Math.abs(rounded) < 1000 ? String(rounded) : formatThousands(Math.round(value));
 }

@@ -50,7 +50,7 @@ export function observationLines(
     rows.push({
       name: MISSING_LABEL,
       value: formatThousands(last.missingReports),
-      range: `in ${pluralize(markedCount, "round")}`,
+      range: `${pluralize(markedCount, "round")} marked`,
       draw: ({ hasMissingReports }) => (hasMissingReports ? "!" : " "),
     });
   }
@@ -98,9 +98,11 @@ function valueRow(sketch: CurveSketch, name: string, { heights }: Glyphs): Row {
   const domain = extent(values);
   const [min, max] = domain.map(formatObserved);
   const axis = { ...fittedAxis(name, values), domain };
+  // If the last round has no value, only the range can say what the constant was.
+  const constant = name in sketch.last!.values ? "constant" : `constant ${min}`;
   const range =
     min === max
-      ? `${domain[0] === domain[1] ? "" : "nearly "}constant`
+      ? `${domain[0] === domain[1] ? "" : "nearly "}${constant}`
       : `${min} to ${max}${axis.type === "log" ? ", log" : ""}`;
   let previous: number | undefined;
   const draw = ({ extremes }: CurveStretch): string => {

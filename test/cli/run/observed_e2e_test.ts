@@ -94,7 +94,7 @@ test("the live terminal and the plain lines show the numbers and the marked roun
     .map((line) => renderLine(line, false))
     .join("\n");
   expect(screen).toMatch(
-    /drift +-1e-9 +▁▃▆█ +-1 to -1e-9, log\n missing reports +0 +! +in 1 round$/,
+    /drift +-1e-9 +▁▃▆█ +-1 to -1e-9, log\n missing reports +0 +! +1 round marked$/,
   );
   expect(screen).toContain("note: try");
   const out = new PassThrough();

@@ -45,8 +45,18 @@ test("shows the last value, the curve and the range of each name", () => {
     error               1e-280  █▇▆▅▄▃▂▁                    1e-280 to 1, log
     drift                   -4  █▇▆▅▄▃▂▁                    -4 to 3
     late                     2      ▁▁▁▁                    constant
-    missing reports          0    !                         in 1 round"
+    missing reports          0    !                         1 round marked"
   `);
+});
+
+test("shows that a fraction is just below 1, but ignores an error of floating point", () => {
+  const lines = render(curveOf(1, () => ({ decided: 1 - 1 / 1_000_000, mass: 1 - 1e-15 })));
+  expect(lines.slice(1).map((line) => line.split(/ +/)[1])).toEqual(["0.999999", "1"]);
+});
+
+test("names a constant that the last round lacks", () => {
+  const [, line] = render(curveOf(3, (round) => (round < 2 ? { x: 7 } : {})));
+  expect(line).toMatch(/^x +- .* constant 7$/);
 });
 
 test("keeps one spike and one marked round among 50,000", () => {
@@ -54,7 +64,7 @@ test("keeps one spike and one marked round among 50,000", () => {
     curveOf(50_000, (round) => ({ x: Number(round === 12_345) }), 40_001),
   );
   expect(values).toMatch(/ ▁{5}█▁+ +0 to 1$/);
-  expect(marks).toMatch(/^missing reports +0 +! +in 1 round$/);
+  expect(marks).toMatch(/^missing reports +0 +! +1 round marked$/);
 });
 
 test("fits 32 long names into the space without cutting a number", () => {
