@@ -8,7 +8,12 @@ import { createProgressView } from "../../ui/terminal/progress.ts";
 import { canRedraw } from "../../ui/terminal/terminal.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { isObserved } from "../../lab/experiment/combination.ts";
-import type { ExperimentRow, RunBatch, RowJournal } from "../../lab/experiment/rows.ts";
+import {
+  type ExperimentRow,
+  failureKey,
+  type RunBatch,
+  type RowJournal,
+} from "../../lab/experiment/rows.ts";
 import type { BatchProgress } from "../../lab/experiment/runner.ts";
 
 /** How often the progress is shown on a terminal, and in a log. */
@@ -39,7 +44,7 @@ export class ExperimentProgress implements BatchProgress {
   readonly #startMs = performance.now();
   readonly #times = new Map<RunBatch, BatchTimes>();
   readonly #running = new Set<{ readonly times: BatchTimes; readonly startMs: number }>();
-  readonly #reasons = new Set<string>();
+  readonly #failureKeys = new Set<string>();
   readonly #jobs: number;
   readonly #noun: string;
   readonly #total: number;
@@ -81,8 +86,9 @@ export class ExperimentProgress implements BatchProgress {
     this.#failures += 1;
     // Unless a run succeeds, `firstRunsCheck` is about to end the experiment with this error.
     if (mode === "simulated" && isObserved(combination) && this.#failures === this.#done) return;
-    if (this.#reasons.has(reason) || this.#reasons.size === FAILURE_NOTICES_MAX) return;
-    this.#reasons.add(reason);
+    const key = failureKey(reason);
+    if (this.#failureKeys.has(key) || this.#failureKeys.size === FAILURE_NOTICES_MAX) return;
+    this.#failureKeys.add(key);
     this.#view.close();
     printNotice(`a ${this.#noun} failed: ${reason}`);
   }

@@ -184,6 +184,11 @@ function observedRow(
   };
 }
 
+/** Returns a text that is equal for failures that differ only in a robot, round, seed or value. */
+export function failureKey(reason: string): string {
+  return reason.replaceAll(/(?<= )[r-]?\d[\d,.]*/g, "");
+}
+
 export function failedRow(reason: string): ExperimentRow {
   return { status: "failed", values: {}, coverageMs: [], notes: [reason] };
 }

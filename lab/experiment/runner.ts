@@ -118,7 +118,8 @@ export class SimulatedRunner implements ExperimentRunner {
       return simulatedRow(outcome, combination, untilCoverage);
     } catch (error) {
       if (!(error instanceof WorkerExitError)) throw error;
-      return failedRow(`the simulation failed: ${error.message}`);
+      const { name } = series.base.protocol;
+      return failedRow(`the simulation of ${name} failed with seed ${seed}: ${error.message}`);
     }
   }
 

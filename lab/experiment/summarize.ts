@@ -19,7 +19,7 @@ import { costPeriodOf, isObserved } from "./combination.ts";
 import { summarizeCurves } from "./curves.ts";
 import { estimateMean, estimateProbability } from "./estimates.ts";
 import { hideSecret } from "../sweep/plan.ts";
-import type { ExperimentRow, RowJournal, RunBatch } from "./rows.ts";
+import { type ExperimentRow, failureKey, type RowJournal, type RunBatch } from "./rows.ts";
 import {
   formatSetting,
   SETTINGS,
@@ -225,16 +225,15 @@ function describeProblems(
   const isExpected =
     measureOf(measure, subject).kind === "reliability" &&
     count("died-out") + count("disconnected") === rows.length;
-  const failedFirst = rows.toSorted(
-    (a, b) => Number(b.status === "failed") - Number(a.status === "failed"),
-  );
   // A violation is the first note of its row. Its round and details vary, so one stands for all.
   const violation = rows.find(({ status }) => status === "violated")?.notes[0];
+  const failures = rows.flatMap(({ status, notes }) => (status === "failed" ? notes : []));
+  const remarks = rows.flatMap(({ status, notes }) =>
+    status === "failed" ? [] : notes.slice(status === "violated" ? 1 : 0),
+  );
   const notes = [
-    ...Map.groupBy(
-      failedFirst.flatMap((row) => row.notes.slice(row.status === "violated" ? 1 : 0)),
-      (note) => note,
-    ),
+    ...Map.groupBy(failures, failureKey).values(),
+    ...Map.groupBy(remarks, (note) => note).values(),
   ];
   return [
     rows.length < planned &&
@@ -256,9 +255,10 @@ function describeProblems(
       `No run ended with a value for ${measure}.`,
     overloaded > 0 &&
       `In ${pluralize(overloaded, "real run")}, the robots could not keep up with the gossip interval. For comparable rounds, raise --gossip-interval or add machines.`,
-    ...notes
-      .slice(0, NOTES_MAX)
-      .map(([note, { length }]) => `In ${pluralize(length, "run")}: ${note}`),
+    ...notes.slice(0, NOTES_MAX).map((group) => {
+      const example = new Set(group).size > 1 ? ", for example" : "";
+      return `In ${pluralize(group.length, "run")}${example}: ${group[0]}`;
+    }),
     notes.length > NOTES_MAX &&
       `The CSV file has ${pluralize(notes.length - NOTES_MAX, "more note")}.`,
   ].filter((sentence) => sentence !== false);

@@ -88,6 +88,24 @@ test("stops with one error if the first seed fails in every combination", async 
   expect(readFileSync(join(cwd, "out.jsonl"), "utf8").match(/"id"/g)).toHaveLength(2);
 });
 
+test("reports an error once although it happens in different rounds", async () => {
+  const cwd = tempDirectory();
+  writeFileSync(
+    join(cwd, "mine.mjs"),
+    `export default { parameters: { fails: false },
+      start: (robot) => { const draw = robot.random(); return { report: () => draw }; },
+      observe: (_, { fails }) => (reports, round) => ({ x: fails && round > 50 * reports.get(1) ? "planned" : 1 }) };`,
+  );
+  const { summary, stderr } = await experiment(
+    "--protocol mine.mjs:fails=false,true --jobs 1",
+    cwd,
+  );
+  expect(stderr.match(/a run failed/g)).toHaveLength(1);
+  expect(summary.warnings.slice(1)).toEqual([
+    expect.stringMatching(/^In 10 runs, for example: .* round \d+: .*"planned"$/),
+  ]);
+});
+
 test("gives one warning for violations in different rounds", async () => {
   const cwd = tempDirectory();
   writeFileSync(
