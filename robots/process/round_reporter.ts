@@ -87,6 +87,7 @@ export class RoundReporter {
     if (this.#isClosed) return;
     // All due rounds get the same reports, so they are as old as the first of those rounds.
     const ageMs = nowMs - this.#timeOf(this.#nextRound);
+    const isStart = this.#nextRound === 0;
     let round: number | undefined = this.#nextRound;
     for (
       ;
@@ -100,7 +101,8 @@ export class RoundReporter {
     }
     this.#nextRound = round;
     const endMs = monotonicNowMs();
-    this.#restUntilMs = endMs + Math.min(endMs - nowMs, LATE_MS_MAX);
+    // Round 0 is slow only because it starts the robots and runs cold code, which happens once.
+    if (!isStart) this.#restUntilMs = endMs + Math.min(endMs - nowMs, LATE_MS_MAX);
     if (round === undefined) onFinished();
   }
 
