@@ -12,7 +12,7 @@ import { renderLine } from "../../ui/terminal/line.ts";
 import { observationLines } from "../../ui/terminal/observation_lines.ts";
 import { table } from "../../ui/terminal/table.ts";
 import { glyphsOf, hasColor, type Output } from "../../ui/terminal/terminal.ts";
-import { columnsOf } from "../../ui/terminal/wrap.ts";
+import { columnsOf, printNotice } from "../../ui/terminal/wrap.ts";
 
 /** Returns a table with the curves of one run, or with the final values of several. */
 export function observedTable({ runs, totals: { observation } }: Tally, stream: Output): string[] {
@@ -37,8 +37,9 @@ export function observedTable({ runs, totals: { observation } }: Tally, stream: 
 
 /** Writes the curve of a single run, if it has finished. @throws UserError if that fails. */
 export function saveCurve({ totals: { observation } }: Tally, path: string): void {
+  if (!observation) return printNotice(`note: ${path} was not written, as the run did not finish`);
   try {
-    if (observation) writeFileSync(path, curveCsv(observation));
+    writeFileSync(path, curveCsv(observation));
   } catch (error) {
     throw new UserError(`cannot write the curve ${path}: ${(error as Error).message}`);
   }
