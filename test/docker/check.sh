@@ -284,7 +284,8 @@ protocol() {
 observed() {
   expect_measured() {
     [ "$(grep -c '"ending":{"kind":"measured"' "$log")" = 1 ] || fail "not exactly one result"
-    grep -Eq '"values":\{"error":[0-9.]+e-[0-9]+,[^}]*\},"curve":\[\{"round":0,' "$log" || fail "the mean is wrong"
+    # Three robots sometimes reach the exact mean.
+    grep -Eq '"values":\{"error":(0|[0-9.]+e-[0-9]+),[^}]*\},"curve":\[\{"round":0,' "$log" || fail "the mean is wrong"
   }
   has_observed() { [[ "$(redis lrange 'hearsay:{demo}:log' 0 -1)" == *"round 2:"* ]]; }
   export HEARSAY_PROTOCOL=push-sum:epsilon=1e-9 HEARSAY_JSON=1
