@@ -249,12 +249,8 @@ export class RunTally {
   observation(startedAtMs: number, gossipMs: number): RunObservation {
     const { row, names = [], notes = [] } = this.observed ?? {};
     const { timeMs = 0, values = {} } = row ?? {};
-    const measured = this.#timeline.measure(
-      { startedAtMs, gossipMs },
-      this.#hasExited,
-      startedAtMs + timeMs,
-    );
-    const totals = measured && { ...measured.end, timeMs };
+    const run = { startedAtMs, endedAtMs: startedAtMs + timeMs, gossipMs };
+    const totals = this.#timeline.measure(run, this.#hasExited)?.end ?? null;
     return { names, values, curve: this.curve, notes, survivors: this.crashes.survivors, totals };
   }
 

@@ -7,6 +7,7 @@
 import type { HearsayEvent } from "../../lib/events.ts";
 import {
   measure,
+  type MeasuredRun,
   type GossipMeasurements,
   samplesOf,
   GossipTimeline,
@@ -87,16 +88,13 @@ export class RunTimeline {
    * Returns the measurements so far, or null if events are missing, because they would be wrong.
    *
    * @param hasExited Says whether a generation of a process has died or been replaced.
-   * @param untilMs The time of the last sample to count.
    */
   measure(
-    run: { readonly startedAtMs: number; readonly gossipMs: number },
+    run: Pick<MeasuredRun, "startedAtMs" | "endedAtMs" | "gossipMs">,
     hasExited: (slot: string, generation: number) => boolean,
-    untilMs = Infinity,
   ): GossipMeasurements | null {
     if (this.#hasGap) return null;
-    const samples = this.samples(hasExited).filter(({ atMs }) => atMs <= untilMs);
-    return measure(samples, {
+    return measure(this.samples(hasExited), {
       ...run,
       delivered: this.#delivered(),
       robots: this.#crashes.survivors,

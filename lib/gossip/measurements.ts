@@ -162,11 +162,13 @@ export interface MeasuredRun {
   readonly gossipMs: number;
   /** Time zero, on the clock of the samples. */
   readonly startedAtMs: number;
+  /** The end of a run of known length. Ticks are due until then, and later samples are ignored. */
+  readonly endedAtMs?: number | undefined;
 }
 
 /** Computes the measurements of a run from its samples, which must be in chronological order. */
 export function measure(samples: readonly TimelineSample[], run: MeasuredRun): GossipMeasurements {
-  const { robots, robotsEverComplete, delivered, gossipMs, startedAtMs } = run;
+  const { robots, robotsEverComplete, delivered, gossipMs, startedAtMs, endedAtMs } = run;
   const total = new TimelineSample(startedAtMs);
   const reached: Reading[] = [];
   const percentages = Object.values(MILESTONES);
@@ -183,6 +185,7 @@ export function measure(samples: readonly TimelineSample[], run: MeasuredRun): G
     lagMs: ratio(total.lagMs, total.received),
   });
   for (const sample of samples) {
+    if (sample.atMs > (endedAtMs ?? Infinity)) break;
     const atMs = Math.max(sample.atMs, startedAtMs);
     uptimeMs += total.running * (atMs - total.atMs);
     // No ticks are due after the last one, while the robots shut down.
@@ -191,6 +194,10 @@ export function measure(samples: readonly TimelineSample[], run: MeasuredRun): G
     total.add(sample);
     while (100 * total.complete >= robots * (percentages[reached.length] ?? Infinity))
       reached.push(read());
+  }
+  if (endedAtMs !== undefined) {
+    ticksDue = (uptimeMs + total.running * (endedAtMs - total.atMs)) / gossipMs;
+    total.atMs = endedAtMs;
   }
   const [p50 = null, p90 = null, p99 = null, all = null] = reached;
   const residue = (robots - robotsEverComplete) / robots;
