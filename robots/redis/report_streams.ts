@@ -10,6 +10,7 @@
 import type { RobotId } from "../../lib/ids.ts";
 import type { Attempt } from "./attempt.ts";
 import { KEY_TTL_MS } from "./keys.ts";
+import { execEach } from "./pipeline.ts";
 import { type GroupLayout, groupSize } from "./robot_groups.ts";
 
 /** Some of the reports of one process in one round. */
@@ -43,6 +44,7 @@ local function offsetOf(entry) return entry and tonumber(entry[2][4]) or 0 end`;
 
 /** The first entry does not count toward the limit in ARGV[2], because a read leaves one behind. */
 const APPEND_SCRIPT = `${ENTRY_FUNCTIONS}
+if state ~= 'running' then return 0 end
 local key = KEYS[1]
 local last = redis.call('XREVRANGE', key, '+', '-', 'COUNT', 1)[1]
 if last and not isOwn(last) then
@@ -101,7 +103,10 @@ export class ReportStreams {
     this.#attempt = attempt;
   }
 
-  /** Appends parts until the stream holds `bytesMax`, and returns how many it has taken. Idempotent. */
+  /**
+   * Appends parts until the stream holds `bytesMax`, and returns how many it has taken. It takes none
+   * once the run has ended. Idempotent.
+   */
   async append(group: RobotId, parts: readonly ReportPart[], bytesMax: number): Promise<number> {
     const { keys, id = "" } = this.#attempt;
     const values = parts.flatMap((each) => {
@@ -127,6 +132,13 @@ export class ReportStreams {
       if (entries.length > 0) this.#cursors.set(groups[i]!, entries.at(-1)![0]);
       return entries.map(decodePart);
     });
+  }
+
+  /** Frees the reports that an ended run has not read. The latest entry stays as a sample. */
+  async trim(groups: readonly RobotId[]): Promise<void> {
+    const { redis, keys } = this.#attempt;
+    const streams = groups.map((group) => keys.reports(group));
+    await execEach(redis, streams, (pipeline, key) => pipeline.xtrim(key, "MAXLEN", 1));
   }
 }
 

@@ -36,6 +36,13 @@ test("a full stream takes more only after a read, and a repeated write adds noth
   expect(await store.redis.exists(store.keys.reports(R1))).toBe(0);
 });
 
+test("an ended run takes no more reports", async () => {
+  const store = await openRun();
+  await store.end({ cause: "measured", reason: "observed for 5 rounds" });
+  expect(await store.reports.append(R1, PARTS, 1e6)).toBe(0);
+  expect(await store.redis.exists(store.keys.reports(R1))).toBe(0);
+});
+
 test("the reports of a lost attempt never reach the next one", async () => {
   const lost = await openRun();
   await lost.reports.append(R1, PARTS.slice(3), 1e6);
