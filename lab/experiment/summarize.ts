@@ -43,8 +43,9 @@ export function summarize(
   batches: readonly RunBatch[],
   journal: RowJournal,
   {
+    command,
     targetCoverage,
-    ...head
+    factors,
   }: Required<Pick<ExperimentSummary, "command" | "targetCoverage" | "factors">>,
   chosenMeasure?: MeasureName,
 ): ExperimentSummary {
@@ -65,6 +66,9 @@ export function summarize(
     (subject.observedNames && firstInformative([...subject.observedNames, "rounds"], allRows)) ??
     (missesSurvivors ? "delivered" : "rounds");
   const rankOf = ({ values }: ExperimentRow): number => values[measure] ?? -Number.MAX_VALUE;
+  // An observer's number may have the name of a parameter that the experiment varies.
+  const factorName = (name: string): string =>
+    subject.observedNames?.includes(name) ? `${name} parameter` : name;
   const theoryNotes = new Set<string>();
   const combinations = batches.flatMap((batch): CombinationSummary[] => {
     const { combination, mode } = batch;
@@ -80,7 +84,9 @@ export function summarize(
       );
     const byMeasure = byCoverage.toSorted((a, b) => rankOf(a) - rankOf(b));
     const common = {
-      levels: combination.levels,
+      levels: Object.fromEntries(
+        Object.entries(combination.levels).map(([name, level]) => [factorName(name), level]),
+      ),
       mode,
       costPeriod: costPeriodOf(combination),
       ...summarizeRows(rows, pick(byMeasure, DOTS_MAX), subject),
@@ -110,7 +116,8 @@ export function summarize(
     ];
   });
   return {
-    ...head,
+    command,
+    factors: factors.map((factor) => ({ ...factor, name: factorName(factor.name) })),
     ...subject,
     hasPermanentCrashes,
     measure,

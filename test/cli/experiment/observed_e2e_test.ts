@@ -106,6 +106,19 @@ test("reports an error once although it happens in different rounds", async () =
   ]);
 });
 
+test("tells a varied parameter from a number with the same name", async () => {
+  const cwd = tempDirectory();
+  writeFileSync(
+    join(cwd, "mine.mjs"),
+    `export default { parameters: { size: 1 }, start: () => ({ report: () => 1 }),
+      observe: (_, { size }) => () => ({ size: 10 * size }) };`,
+  );
+  const { summary } = await experiment("--protocol mine.mjs:size=1,2 --seeds 1 --jobs 1", cwd);
+  expect(summaryLines(summary, {}).join("\n")).toMatch(
+    /size parameter +measured +size .*\n +1 +1\/1 +10 /,
+  );
+});
+
 test("gives one warning for violations in different rounds", async () => {
   const cwd = tempDirectory();
   writeFileSync(
