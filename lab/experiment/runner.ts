@@ -97,6 +97,7 @@ export class SimulatedRunner implements ExperimentRunner {
     this.#targetCoverage = targetCoverage;
     this.#threadOptions = {
       heapMb: Math.max(...plans.map(({ series }) => heapMbOf(series.base))),
+      robots: Math.max(...plans.map(({ series }) => series.base.robots)),
       // A thread watches for infinite loops if it starts with any protocol file.
       protocolSource: plans.find(({ protocolSource }) => protocolSource)?.protocolSource,
     };

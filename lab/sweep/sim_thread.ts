@@ -22,6 +22,8 @@ export interface SimThreadOptions {
   readonly isMuted?: boolean;
   /** Heap size needed by one simulation, in MiB. The worker gets at least 4,096 MiB. */
   readonly heapMb?: number | undefined;
+  /** Number of robots in the largest run, with which an observer's time limit grows. @default 0 */
+  readonly robots?: number | undefined;
 }
 
 /**
@@ -44,6 +46,9 @@ const HEAP_MB_MIN = 4096;
 /** A call of a protocol normally takes microseconds, and one with a million sends a few seconds. */
 const CALL_SECONDS_MAX = 10;
 
+/** An observer of more robots than this gets proportionally longer, as it does in a real run. */
+const OBSERVED_ROBOTS_PER_LIMIT = 100_000;
+
 export class SimThread {
   readonly #worker: Worker;
   readonly #signals = new Int32Array(
@@ -53,7 +58,8 @@ export class SimThread {
   #error: Error | undefined;
   #hasExited = false;
 
-  constructor({ simulator, protocolSource, isMuted = false, heapMb = 0 }: SimThreadOptions = {}) {
+  constructor(options: SimThreadOptions = {}) {
+    const { simulator, protocolSource, isMuted = false, heapMb = 0, robots = 0 } = options;
     const settings: WorkerSettings = {
       simulator: simulator?.href,
       protocolSource,
@@ -72,7 +78,7 @@ export class SimThread {
       },
     });
     if (isMuted) this.#worker.stderr.resume();
-    if (protocolSource) this.#watchForHangs();
+    if (protocolSource) this.#watchForHangs(robots);
     this.#worker.on("message", (report: TaskResult) => this.#waiting?.onReport(report));
     this.#worker.on("error", (error: NodeJS.ErrnoException) => {
       if (error?.code === "ERR_WORKER_OUT_OF_MEMORY")
@@ -126,14 +132,15 @@ export class SimThread {
   }
 
   /** Counts polls instead of measuring time, so that suspending the process is not taken for a hang. */
-  #watchForHangs(): void {
+  #watchForHangs(robots: number): void {
+    const observerSecondsMax = CALL_SECONDS_MAX * Math.max(1, robots / OBSERVED_ROBOTS_PER_LIMIT);
     let lastCall = 0;
     let seconds = 0;
     const timer = setInterval(() => {
       const call = Atomics.load(this.#signals, SIGNAL.currentCall);
       seconds = call !== 0 && call === lastCall ? seconds + 1 : 0;
       lastCall = call;
-      if (seconds < CALL_SECONDS_MAX) return;
+      if (seconds < (call < 0 ? observerSecondsMax : CALL_SECONDS_MAX)) return;
       this.#error ??= new WorkerExitError(
         `${call < 0 ? "its observer" : "one call"} has not returned for ${seconds} s (infinite loop?)`,
       );

@@ -253,12 +253,12 @@ describe("an observed run", () => {
     expect([code, stdout + stderr]).toEqual([exitCode, expect.stringContaining(message)]);
   });
 
-  test("names an observer that hangs", LONG, async () => {
+  test("names an observer that hangs, and gives it longer with many robots", LONG, async () => {
     writeProtocol("return { report: () => 1 };");
     editProtocol("promisesConvergence: true", "observe: () => () => { for (;;); }");
-    expect(await run("--protocol mine.js")).toMatchObject({
+    expect(await run("--protocol mine.js --robots 120000")).toMatchObject({
       code: 2,
-      stderr: expect.stringContaining("its observer has not returned"),
+      stderr: expect.stringContaining("its observer has not returned for 12 s"),
     });
   });
 });
