@@ -194,7 +194,10 @@ function tickAge(ageMs: number | null, ended: boolean): Cell {
 }
 
 function stateText({ state, isPaused, startedAtMs, ending, observation }: RunStatus): string {
-  if (state === "lost") return "lost (Redis restarted, failed over or lost data)";
+  if (state === "lost")
+    return observation
+      ? "lost (Redis restarted, failed over or lost data, or the coordinator was replaced)"
+      : "lost (Redis restarted, failed over or lost data)";
   if (state === "dealing") return observation ? "being set up" : "distributing shares";
   if (isPaused) return "paused until you press Start on its page";
   if (state === "running" && startedAtMs === null) return "waiting for its robots to load";

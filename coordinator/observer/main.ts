@@ -22,7 +22,7 @@ const CALL_MS_PER_ROBOT = 0.5;
 function serve({ config, source, plan }: ObserverSettings): void {
   const { protocol: choice, robots, gossipMs } = config;
   const module = source && compileProtocol(source);
-  const lastFaultMs = Math.max(allFaultsDueMs(plan), config.killEveryMs ?? 0);
+  const lastFaultMs = allFaultsDueMs(plan, config.killEveryMs);
   const runner = new ObserverRunner({ choice, module, robots, gossipMs, lastFaultMs });
   const crashes = new RunCrashes(config);
   const timeoutMs = Math.ceil(Math.max(CALL_MS_MAX, robots * CALL_MS_PER_ROBOT));

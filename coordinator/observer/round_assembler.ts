@@ -140,6 +140,7 @@ export class RoundAssembler {
     const last = snapshots.find((snapshot) => snapshot.round <= round);
     const next = snapshots.find((snapshot) => snapshot.round > round);
     if (last?.round === round) return last;
+    // The process was up in this round, but has dropped its reports.
     if (next !== undefined && next.firstRound <= round) return last ?? next;
     if (last === undefined || (exitsMs.get(last.generation) ?? Infinity) <= timeMs) {
       if (next !== undefined) return "down";
@@ -149,6 +150,7 @@ export class RoundAssembler {
       if (isExpected && !isPresumedGone) return "wait";
       return waitedMs < RESTART_NOTICE_MS ? "wait" : "down";
     }
+    // As far as is known, it was up. If it has exited since, only a replacement can still report.
     const silenceMsMax = round === this.#lastRound ? LAST_SILENCE_MS_MAX : SILENCE_MS_MAX;
     const waitMs = exitsMs.has(last.generation) ? RESTART_NOTICE_MS : silenceMsMax;
     return next === undefined && waitedMs < waitMs ? "wait" : last;

@@ -112,8 +112,7 @@ export function isClockRule({ kind }: Rule): boolean {
 
 /** Returns whether a rule affects only the claim of the winner key, or the winner's file. */
 export function isClaimRule({ kind }: Pick<Rule, "kind">): boolean {
-  if (kind in STORE_RULES) return kind !== "store-outage";
-  return kind === "crash-at-claim" || kind === "crash-at-write";
+  return kind in STORE_RULES || kind === "crash-at-claim" || kind === "crash-at-write";
 }
 
 export function isStoreRule(rule: Rule): rule is StoreRule {

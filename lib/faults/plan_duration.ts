@@ -26,13 +26,18 @@ export function lastFaultStartMs({ rules }: FaultPlan): number {
   return Math.max(0, ...startsMs.map((startMs) => startMs ?? 0));
 }
 
-/** Like {@linkcode lastFaultStartMs}, but also allows for the first of each periodic kill or pause. */
-export function allFaultsDueMs(plan: FaultPlan): number {
-  const firstsMs = plan.rules.filter(isOutageRule).map((rule) => {
+/**
+ * Like {@linkcode lastFaultStartMs}, but also allows for two periods of each periodic kill or pause.
+ * The first one can come at the end of its period, and may have no effect until its victim is back.
+ *
+ * @param killEveryMs The period of a real run's random kills, which are not part of its plan.
+ */
+export function allFaultsDueMs(plan: FaultPlan, killEveryMs = 0): number {
+  const duesMs = plan.rules.filter(isOutageRule).map((rule) => {
     const { afterMs = 0, untilMs = Infinity } = rule;
-    return Math.min(afterMs + (("everyMs" in rule && rule.everyMs) || 0), untilMs);
+    return Math.min(afterMs + 2 * (("everyMs" in rule && rule.everyMs) || 0), untilMs);
   });
-  return Math.max(lastFaultStartMs(plan), ...firstsMs);
+  return Math.max(lastFaultStartMs(plan), 2 * killEveryMs, ...duesMs);
 }
 
 /** Returns how long one firing of a rule can hold up a run, even after the rule's `untilMs`. */

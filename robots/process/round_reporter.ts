@@ -95,7 +95,8 @@ export class RoundReporter {
       round = nextObservedRound(protocol, round)
     ) {
       const atMs = this.#timeOf(round);
-      // Round 0 precedes all gossip, however long the robots take to start.
+      // Round 0 precedes all gossip, however long the robots take to start. Gossip goes on during a
+      // rest, so after half an interval, the reports resemble those of the next round.
       const isLate = (round > 0 && ageMs > LATE_MS_MAX) || dueAtMs - atMs > gossipMs / 2;
       this.#enqueue(round, parts, isLate);
     }

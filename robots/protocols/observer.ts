@@ -128,7 +128,7 @@ export class ObserverRunner {
   }
 
   #call(reports: Map<number, unknown>, round: number, timeMs: number): Record<string, unknown> {
-    if (reports.size === 0) return {};
+    if (reports.size === 0) return { note: `no robot was up in round ${formatThousands(round)}` };
     const observer = (this.#observer ??= this.#createObserver());
     const result: unknown = observer(reports, round, timeMs);
     if (isObject(result) && !(Symbol.iterator in result)) return result;

@@ -133,8 +133,8 @@ test("a paused process counts as up, and its rounds are marked", LONG, async () 
   expect(curve.filter(({ missingReports }) => missingReports > 0).length).toBeGreaterThan(45);
 });
 
-test("a slow observer adds nothing to the costs", LONG, async () => {
-  const { run } = await setUp(
+test("a slow observer adds nothing to the costs, and leaves no backlog", LONG, async () => {
+  const { run, store } = await setUp(
     observing(
       "let x = 0; for (let i = 0; i < 5e7; i++) x += (x + i) ** 0.3; return { x, done: round >= 3 }",
     ),
@@ -143,6 +143,28 @@ test("a slow observer adds nothing to the costs", LONG, async () => {
   expect(observation!.totals!.rounds).toBeLessThanOrEqual(observation!.curve.length);
   expect(ticks / 2).toBeGreaterThan(observation!.totals!.rounds);
   expect(restarts).toBe(0);
+  expect(await store.redis.xlen(store.keys.reports(robotId("r1-r2")))).toBe(1);
+});
+
+test("a stall that lasts until the last round counts as overload", LONG, async () => {
+  const { run, store } = await setUp(observing("return {}"));
+  const running = run(`--protocol p.mjs:rounds=40 ${ONE_GROUP}`);
+  await logged(store, "round 0");
+  // The coordinator relays the ticks, but the robots report without it.
+  running.process.kill("SIGSTOP");
+  const key = store.keys.reports(robotId("r1-r2"));
+  await eventually(async () => (await store.redis.xrange(key, "40", "+")).length > 0);
+  running.process.kill("SIGCONT");
+  expect((await finish(running)).overload).toMatch(/robots ran \S+ of (39|40)\.\d+ rounds/);
+});
+
+test("an observer that is done early waits for a killed robot to return", LONG, async () => {
+  const { run } = await setUp(observing("return { done: true }"));
+  const { observation, restarts } = await finish(
+    run("--protocol p.mjs --robots 3 --kill-every 3s"),
+  );
+  expect(observation!.curve.at(-1)!.round).toBeGreaterThan(60);
+  expect(restarts).toBeGreaterThan(0);
 });
 
 test(

@@ -80,7 +80,7 @@ describe("an observer", () => {
     ["{}", {}, "measured", 5],
     ["{ done: round >= 2 }", {}, "measured", 2],
     ["{ done: true }", { crash: 0.1, crashAtMs: 300 }, "measured", 4],
-    ["{ done: true }", { killEveryMs: 200 }, "measured", 3],
+    ["{ done: true }", { killEveryMs: 150 }, "measured", 4],
     ["{ done: false }", {}, "timed-out", 5],
     ["{ done: round === 3, violation: round === 3 && 'bad' }", {}, "failed", 3],
     ["{ ratio: round / round }", { robots: 1 }, "measured", 5],
@@ -97,6 +97,8 @@ describe("an observer", () => {
     const faults = '{"rules":[{"kind":"late-start","delayMs":150}]}';
     const { curve } = run(fileWith("{ up: reports.size }"), { faults });
     expect(curve.slice(1, 3).map(({ values }) => values)).toEqual([{}, { up: 10 }]);
+    const cut = '{"rules":[{"kind":"power-cut","everyMs":200,"downMs":9000}]}';
+    expect(run(fileWith("{}"), { faults: cut }).notes).toEqual(["no robot was up in round 5"]);
   });
 
   test("gives the same run whether or not the robots share a state object", () => {
@@ -194,6 +196,7 @@ describe("bad input", () => {
     [{ timeoutMs: 9 }, "cyclon:rounds=200"],
     [{ crash: 0.5, crashAtMs: 10_000 }, "the run ends at 10 s"],
     [{ faults: '{"rules":[{"kind":"write-error","rate":1}]}' }, "the fault write-error"],
+    [{ faults: '{"rules":[{"kind":"store-outage","everyMs":9,"forMs":9}]}' }, "store-outage"],
     [{ gossipMs: 60_000 }, "of virtual time"],
     [{ protocol: "cyclon:rounds=0" }, "rounds must be a positive integer"],
     [{ protocol: "cyclon:rounds=50001" }, "observeEvery=2"],
