@@ -146,7 +146,7 @@ export class ObserverRunner {
       observer = evaluateProtocol(choice, module).observe!(robots, { ...choice.parameters });
     } catch (error) {
       // This happens if `observe` takes the number of robots for the reports.
-      if (error instanceof Error) error.message = `${rule}, but it threw: ${error.message}`;
+      if (error instanceof TypeError) error.message = `${rule}, but it threw: ${error.message}`;
       throw error;
     }
     if (typeof observer !== "function") throw new Error(`${rule}, got ${quote(observer)}`);

@@ -183,6 +183,11 @@ describe("bad input", () => {
     },
   );
 
+  test("passes on an error that observe throws on purpose", () => {
+    const file = fileWith("{}", "", "observe() { throw new Error('too few robots'); }");
+    expect(() => run(file)).toThrow("round 0: too few robots");
+  });
+
   test("lowers the limit of a report if there are many robots", () => {
     const file = fileWith("{}", "report: () => 'x'.repeat(40000)");
     expect(() => run(file, { robots: 2048 })).toThrow("at most 32,768 bytes");
