@@ -9,6 +9,7 @@ import type { InFlight } from "./in_flight.ts";
 import type { Population } from "./population.ts";
 import type { SimulatedProcesses } from "./processes.ts";
 import type { ProtocolActivity } from "./protocol_activity.ts";
+import type { StepDispatcher } from "./step_dispatcher.ts";
 import { BATCH_MAX, type EventBatch } from "./timing_wheel.ts";
 
 export class Prefetcher {
@@ -19,6 +20,7 @@ export class Prefetcher {
   readonly #processes: SimulatedProcesses;
   readonly #activity: ProtocolActivity | undefined;
   readonly #ticks: Int32Array;
+  readonly #steps: StepDispatcher;
   readonly #robots = new Int32Array(BATCH_MAX);
   readonly #slots = new Int32Array(BATCH_MAX);
 
@@ -28,12 +30,14 @@ export class Prefetcher {
     processes: SimulatedProcesses,
     activity: ProtocolActivity | undefined,
     ticks: Int32Array,
+    steps: StepDispatcher,
   ) {
     this.#population = population;
     this.#inFlight = inFlight;
     this.#processes = processes;
     this.#activity = activity;
     this.#ticks = ticks;
+    this.#steps = steps;
   }
 
   /** Loads the messages of a batch, and the nodes that will handle it, into the CPU cache. */
@@ -71,6 +75,6 @@ export class Prefetcher {
       sum ^= Number(typeof inFlight.update(slots[i]!) === "object");
     }
     for (let i = 0; i < messages; i++) sum ^= inFlight.data(slots[i]!)?.length ?? 0;
-    this.sink = sum ^ population.prefetch(robots, count);
+    this.sink = sum ^ population.prefetch(robots, count) ^ this.#steps.prefetch(robots, count);
   }
 }

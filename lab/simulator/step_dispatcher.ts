@@ -99,6 +99,14 @@ export class StepDispatcher {
     return this.#views.length > 0;
   }
 
+  /** Loads the views of the first `count` of `robots` into the CPU cache, and returns a dummy value. */
+  prefetch(robots: Int32Array, count: number): number {
+    if (!this.hasListeners) return 0;
+    let sum = 0;
+    for (let i = 0; i < count; i++) sum ^= this.#views[robots[i]!]!.index;
+    return sum;
+  }
+
   /** Whether any checker has reported a violation. */
   get failed(): boolean {
     return this.#checkerSet !== undefined && this.#checkerSet.failed;

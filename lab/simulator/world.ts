@@ -168,7 +168,7 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
   }
 
   run(): GoalOutcome {
-    const { wheel, population } = this.#options;
+    const { wheel, population, steps } = this.#options;
     this.#start();
     const batch = new EventBatch();
     const prefetcher = new Prefetcher(
@@ -177,6 +177,7 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
       this.processes,
       this.activity,
       this.#ticks,
+      steps,
     );
     do {
       wheel.take(batch, LOOKAHEAD_US);
