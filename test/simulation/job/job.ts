@@ -28,6 +28,13 @@ import {
   SECRET,
 } from "./scenario.ts";
 
+/**
+ * A frozen robot of an observed run continues after this time, which is longer than a round waits for
+ * it. Simulated hosts have no /proc, so they would take a lasting freeze for an endless loop in the
+ * protocol's file, and end the run.
+ */
+const OBSERVED_FREEZE_MS = 6000;
+
 const OBSERVER = "observer";
 
 const CHECK_INTERVAL_MS = 250;
@@ -223,8 +230,11 @@ class JobRun {
       case "kill-robot":
         return void signal(robot, "SIGKILL");
       case "freeze-robot":
-        if (signal(robot, "SIGSTOP")) await this.#requireKill(host, robot!);
-        return;
+        if (!signal(robot, "SIGSTOP")) return;
+        if (!this.#scenario.observedRounds) return this.#requireKill(host, robot!);
+        this.#invariants.disturb(OBSERVED_FREEZE_MS);
+        await sim.sleep(OBSERVED_FREEZE_MS);
+        return void signal(robot, "SIGCONT");
       case "kill-command":
         return void (isMortal && signal(command, "SIGKILL"));
       case "kill-coordinator":
