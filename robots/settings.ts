@@ -31,7 +31,13 @@ export type Setting = {
   /** The option, such as `--some-name`. `run` also reads it from `HEARSAY_SOME_NAME`. */
   readonly flag: `--${string}`;
   /** The heading under which `--help` lists the option. */
-  readonly group: "Common options" | "Secret" | "Gossip" | "More faults" | "Virtual time";
+  readonly group:
+    | "Common options"
+    | "Secret"
+    | "Stream of words"
+    | "Gossip"
+    | "More faults"
+    | "Virtual time";
   readonly description: string;
   readonly default?: number | string | boolean;
   /** The default as `--help` states it, if a planner computes it instead of using `default`. */
@@ -48,7 +54,14 @@ export type Setting = {
    * The part of a run that is built from this setting and others. Without it, the setting is
    * **plain**: its value reaches `RunConfig` and `RobotScenario` unchanged, under its own name.
    */
-  readonly partOf?: "protocol" | "topology" | "secret" | "message faults" | "faults" | "ending";
+  readonly partOf?:
+    | "protocol"
+    | "topology"
+    | "secret"
+    | "stream"
+    | "message faults"
+    | "faults"
+    | "ending";
 } & (
   | { readonly type: "integer" | "duration"; readonly range: readonly [min: number, max: number] }
   | { readonly type: "choice" | "name|file"; readonly names: readonly string[] }
@@ -150,7 +163,8 @@ export const SETTINGS = {
     type: "integer",
     range: [1, ROBOTS_MAX],
     default: 2,
-    defaultText: "2, or 1 with fewer than three robots or one source; more if --sources needs them",
+    defaultText:
+      "2, or 1 in a stream, with fewer than three robots or one source; more if --sources needs them",
   },
   sources: {
     flag: "--sources",
@@ -158,6 +172,34 @@ export const SETTINGS = {
     description: "robots that may start with words: a count, or names such as r1+r5-r7",
     type: "text",
     defaultText: "all survivors",
+  },
+  publishEveryMs: {
+    flag: "--publish-every",
+    group: "Stream of words",
+    description: "publish one word at this interval, and measure each delivery instead of a winner",
+    type: "duration",
+    range: [1, DAY_MS],
+    defaultText: "all words exist at time zero",
+    conflicts: ["secret", "secretFile"],
+    partOf: "stream",
+  },
+  warmUpMs: {
+    flag: "--warm-up",
+    group: "Stream of words",
+    description: "time before the first word, in which a protocol can choose its peers",
+    type: "duration",
+    range: [0, DAY_MS],
+    default: 5000,
+    partOf: "stream",
+  },
+  coolDownMs: {
+    flag: "--cool-down",
+    group: "Stream of words",
+    description: "time from the last word to the end of the run",
+    type: "duration",
+    range: [1, DAY_MS],
+    default: 5000,
+    partOf: "stream",
   },
   gossipMs: {
     flag: "--gossip-interval",

@@ -7,6 +7,7 @@
 import { existsSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { defaultChunkBytes, splitSecret } from "../lifecycle/shares.ts";
+import { streamEndMs, type WordStream } from "../../lib/gossip/deliveries.ts";
 import { parseEdgeList } from "../../lib/gossip/edge_list.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
@@ -21,8 +22,6 @@ import {
   TOPOLOGY_NAMES,
 } from "../../lib/gossip/topology.ts";
 import {
-  DEFAULT_PROTOCOL,
-  hasWinner,
   isAntiEntropy,
   lastObservedRound,
   PROTOCOL_INBOX_MAX,
@@ -32,12 +31,6 @@ import {
 } from "../../robots/protocols/choice.ts";
 import { loadProtocol } from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
-import {
-  encodedBytesOf,
-  needsFlowControl,
-  type SecretSize,
-  WINDOW_BYTES_INITIAL,
-} from "../../robots/secret/flow_control.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import {
   hasOverlap,
@@ -72,6 +65,7 @@ export type ResolvedSettings = Pick<
   | "protocol"
   | "protocolSource"
   | "topology"
+  | "stream"
   | "secret"
   | "chunkBytes"
   | "faults"
@@ -100,12 +94,25 @@ export function resolveSettings(
     inboxMax = isAntiEntropy(gossip.protocol) ? SETTINGS.inboxMax.default : PROTOCOL_INBOX_MAX,
   } = given;
   const faults = plannedFaults(given);
-  if (!hasWinner(gossip)) checkObservedRun(given, mode, gossip.protocol, faults);
-  const input = secretOf(hasWinner(gossip) ? given : { ...given, words: given.words ?? 1 }, mode);
+  const stream = streamOf(given);
+  const { isObserved } = gossip.protocol;
+  if (isObserved) checkObservedRun(given, mode, gossip.protocol, faults);
+  else if (stream) checkStream(given, mode, { ...gossip, stream, faults });
+  // A run without a winner never has the sample text.
+  const { words = isObserved ? 1 : stream && SETTINGS.words.default } = given;
+  const input = secretOf({ ...given, words }, mode);
   const wordCount = splitSecret(input).length;
-  checkSecretFits(gossip.protocol, { wordCount, bytes: input.secret.length });
   const copies = copiesOf(given, graph.robots, wordCount, faults);
-  return { ...gossip, ...graph, ...input, wordCount, copies, inboxMax, faults };
+  return {
+    ...gossip,
+    ...graph,
+    ...input,
+    ...(stream && { stream }),
+    wordCount,
+    copies,
+    inboxMax,
+    faults,
+  };
 }
 
 /** Checks whether the user has given a secret. Unlike a generated one, it may be confidential. */
@@ -129,6 +136,61 @@ export function refuseInvalid<T>(subject: string, read: () => T): T {
   }
 }
 
+/** @throws UserError (exit code 2) if a warm-up or a cool-down is given without a stream. */
+function streamOf(given: SettingValues): WordStream | undefined {
+  const {
+    publishEveryMs: everyMs,
+    warmUpMs = SETTINGS.warmUpMs.default,
+    coolDownMs = SETTINGS.coolDownMs.default,
+  } = given;
+  if (everyMs !== undefined) return { everyMs, warmUpMs, coolDownMs };
+  const flag = findGivenFlag(given, ["warmUpMs", "coolDownMs"]);
+  if (flag) throw new UserError(`cannot use ${flag} without --publish-every <duration>`, 2);
+  return undefined;
+}
+
+/** @throws UserError (exit code 2) if a setting or a fault would have no effect on a stream. */
+function checkStream(
+  given: SettingValues,
+  mode: RunMode,
+  { protocol, stream, faults }: Pick<RunOptions, "protocol" | "faults"> & { stream: WordStream },
+): void {
+  const refuseIf = (subject: string | false | undefined, reason: string): void => {
+    if (subject) throw new UserError(`cannot use ${subject} with --publish-every: ${reason}`, 2);
+  };
+  const noWinner = "a stream of words has no winner";
+  refuseIf(findGivenFlag(given, ["quietMs", "waitForAll"]), noWinner);
+  const claimRule = faults.rules.find(isClaimRule);
+  refuseIf(claimRule && `the fault ${claimRule.kind}`, noWinner);
+  refuseIf(
+    mode === "simulated" && findGivenFlag(given, ["timeoutMs"]),
+    "--cool-down sets the end of the run",
+  );
+  refuseIf(
+    !protocol.promisesConvergence && findGivenFlag(given, ["deadlineMs"]),
+    `the protocol ${protocol.name} promises no convergence`,
+  );
+  const { words = SETTINGS.words.default, faultMs = 0 } = given;
+  const endMs = streamEndMs(stream, words);
+  const length = `the run ends at ${formatDuration(endMs)}`;
+  refuseIf(
+    mode === "real" && endMs > DAY_MS && pluralize(words, "word"),
+    `${length}, after more than a day`,
+  );
+  const changeMs = Math.max(lastFaultStartMs(faults), faultMs);
+  refuseIf(
+    changeMs >= endMs &&
+      `a fault that ${changeMs === faultMs ? "ends" : "starts"} at ${formatDuration(changeMs)}`,
+    `${length}; raise --words or --cool-down`,
+  );
+}
+
+/** Returns the flag of the first of `names` that the user has given. */
+function findGivenFlag(given: SettingValues, names: readonly SettingName[]): string | undefined {
+  const found = names.find((name) => (given[name] ?? false) !== false);
+  return found && SETTINGS[found].flag;
+}
+
 /** @throws UserError (exit code 2) if a setting or a fault would have no effect on an observed run. */
 function checkObservedRun(
   given: SettingValues,
@@ -141,11 +203,12 @@ function checkObservedRun(
     throw new UserError(`cannot use ${subject} with the protocol ${name}: ${reason}`, 2);
   };
   const refuseSettings = (names: readonly SettingName[], reason: string): void => {
-    const found = names.find((each) => (given[each] ?? false) !== false);
-    if (found) refuse(SETTINGS[found].flag, reason);
+    const flag = findGivenFlag(given, names);
+    if (flag) refuse(flag, reason);
   };
   const noWinner = "a run with an observer has no secret and no winner";
   refuseSettings(["secret", "secretFile", "quietMs", "waitForAll"], noWinner);
+  refuseSettings(["publishEveryMs"], "a run has an observer or a stream of words, not both");
   const claimRule = faults.rules.find(isClaimRule);
   if (claimRule) refuse(`the fault ${claimRule.kind}`, noWinner);
   if (protocol.sha256 === undefined)
@@ -181,11 +244,17 @@ function copiesOf(given: SettingValues, robots: number, words: number, plan: Fau
     () => new PermanentCrashes(plan, { robots, seed, sources }),
   );
   const copiesMin = Math.ceil((count ?? 1) / words);
-  const { copies = Math.max(Math.min(defaultCopies(survivors), count ?? survivors), copiesMin) } =
-    given;
+  const isStream = given.publishEveryMs !== undefined;
+  const usualCopies = isStream ? 1 : defaultCopies(survivors);
+  const { copies = Math.max(Math.min(usualCopies, count ?? survivors), copiesMin) } = given;
   const pool = survivors < robots ? "survivors" : "robots";
   checkAtMost("sources", count ?? 0, pool, survivors);
   checkAtMost("copies", copies, count ? "sources" : pool, count ?? survivors);
+  if (isStream && copies === survivors)
+    throw new UserError(
+      `cannot measure a stream in which each of the ${pool} publishes every word: nothing would be delivered; raise --robots or --words, or lower --copies`,
+      2,
+    );
   // Names still restrict the seed's choice, but a count would have no effect.
   if (copies >= copiesMin || namedSources(sources)) return copies;
   throw new UserError(
@@ -210,15 +279,6 @@ export function countSources(sources: string, robots: number): number {
     return new RobotRanges(names).length;
   throw new UserError(
     `--sources must be a positive count, or distinct robots from r1 to r${robots} such as r1+r5-r7, got ${quote(sources)}`,
-    2,
-  );
-}
-
-/** @throws UserError (exit code 2) if the secret needs flow control, which the protocol lacks. */
-function checkSecretFits(protocol: ProtocolChoice, secret: SecretSize): void {
-  if (isAntiEntropy(protocol) || !needsFlowControl(secret)) return;
-  throw new UserError(
-    `cannot use the protocol ${protocol.name}: the secret takes up to ${formatThousands(encodedBytesOf(secret))} bytes in a message, but the limit without flow control is ${formatThousands(WINDOW_BYTES_INITIAL)}; use a smaller secret, or ${DEFAULT_PROTOCOL.name}`,
     2,
   );
 }

@@ -74,7 +74,7 @@ export class Population {
     const shares = assignWords(words, scenario, this.crashes);
     this.#shares = this.ids.map((_, robot) => shares.get(robot)?.map((index) => entries[index]!));
     this.graph = buildGraph(scenario.topology, robots, seed);
-    const limits = limitingGraph(scenario.protocol, this.graph);
+    const limits = limitingGraph(scenario, this.graph);
     this.components = this.crashes.components(limits);
     const isIsolated = (robot: number): boolean =>
       this.crashes.isIsolated(robot, limits, this.crashedAtMs);

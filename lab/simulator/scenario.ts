@@ -4,6 +4,7 @@
  * @module
  */
 import { DEFAULT_PROTOCOL, type ProtocolChoice } from "../../robots/protocols/choice.ts";
+import type { WordStream } from "../../lib/gossip/deliveries.ts";
 import type { TopologyChoice } from "../../lib/gossip/topology.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { COMMON_DEFAULTS, type Scenario } from "../../lib/simulation/scenario.ts";
@@ -45,6 +46,8 @@ export interface RobotScenario extends Scenario, PlainSettings<"simulated"> {
   readonly protocol: ProtocolChoice;
   /** The graph on which the robots gossip. @default the complete graph */
   readonly topology?: TopologyChoice;
+  /** The times at which the words are published. @default all words exist at time zero */
+  readonly stream?: WordStream;
   /**
    * Makes the secret a file and limits the bandwidth.
    *

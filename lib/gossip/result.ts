@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { DeliveryMeasurements } from "./deliveries.ts";
 import type { DieOut, GossipMeasurements } from "./measurements.ts";
 import type { RunObservation } from "./observation.ts";
 
@@ -21,7 +22,7 @@ export type RunEnding =
 /** The counts and measurements of a run. A sweep has the sums of the counts, and means of the rest. */
 export interface GossipTotals {
   /**
-   * The spread of the secret. Null in an observed run, if Redis has dropped events before they were
+   * The spread of the secret. Null in a run without a winner, if Redis has dropped events before they were
    * read, or if no run of a sweep has finished.
    */
   readonly measurements: GossipMeasurements | null;
@@ -40,8 +41,10 @@ export interface GossipTotals {
 /** The result of one run, whether real or simulated. */
 export interface GossipResult extends GossipTotals {
   readonly ending: RunEnding;
-  /** Present if the run is measured instead of won, however it has ended. */
+  /** Present if the protocol has an observer, however the run has ended. */
   readonly observation?: RunObservation | undefined;
+  /** Present if the words are published over time. Null if a real run cannot tell. */
+  readonly deliveries?: DeliveryMeasurements | null | undefined;
   /** The invariant violations, in chronological order. A real run keeps only the latest ones. */
   readonly violations: readonly { readonly what: string }[];
 }

@@ -62,6 +62,14 @@ export interface GossipMessage<Summary, Update> extends Origin {
   readonly data?: string | undefined;
 }
 
+/** Returns the message from a robot to itself as which it sees the items that it publishes. */
+export function publication<Summary, Update>(
+  { id, generation }: { readonly id: RobotId; readonly generation: number },
+  update: Update,
+): GossipMessage<Summary, Update> {
+  return { ...emptyDraft<Summary, Update>(), from: id, generation, name: "publish", update };
+}
+
 /** A mutable message, reused to avoid an allocation per send. */
 export type Draft<Summary, Update> = {
   -readonly [K in keyof GossipMessage<Summary, Update>]: GossipMessage<Summary, Update>[K];

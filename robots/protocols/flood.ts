@@ -13,9 +13,10 @@ const flood: Protocol = {
   promisesConvergence: false,
   start(robot) {
     function forward(words: readonly number[], sender?: number): void {
-      if (words.length === 0) return;
-      for (const peer of robot.neighbors) {
-        if (peer !== sender) robot.send(peer, "flood", { words });
+      for (const batch of robot.batches(words)) {
+        for (const peer of robot.neighbors) {
+          if (peer !== sender) robot.send(peer, "flood", { words: batch });
+        }
       }
     }
 

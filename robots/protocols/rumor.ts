@@ -35,15 +35,13 @@ const rumor: Protocol<{ k: number; fanout: number }> = {
         learnedThisRound.clear();
         if (hot.size === 0) return;
         for (const peer of robot.randomNeighbors(fanout)) {
-          robot.send(peer, "rumor", { words: hot.keys() });
+          for (const words of robot.batches(hot.keys())) robot.send(peer, "rumor", { words });
         }
       },
       onMessage({ from, name, words, learned, indexes }) {
+        for (const word of learned) hot.set(word, 0);
         if (name === "rumor") {
-          for (const word of learned) {
-            hot.set(word, 0);
-            learnedThisRound.add(word);
-          }
+          for (const word of learned) learnedThisRound.add(word);
           const useful = words.filter((word) => learnedThisRound.has(word));
           const redundant = words.filter((word) => !learnedThisRound.has(word));
           reply(from, "useful", useful);

@@ -13,7 +13,7 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 /** Fields whose contents are not results, but stored settings or statistics by measurement. */
 const OPAQUE = new Set(["config", "plan", "estimates"]);
 
-const SHARED: Record<Exclude<keyof GossipResult, "observation">, true> = {
+const SHARED: Record<Exclude<keyof GossipResult, "observation" | "deliveries">, true> = {
   ending: true,
   measurements: true,
   diedOut: true,

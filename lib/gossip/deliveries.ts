@@ -1,0 +1,188 @@
+/**
+ * The schedule of a stream of words, and the measurement of their deliveries, which
+ * docs/robots/streams.md defines. Real and simulated runs fill the same {@linkcode DeliveryTally}.
+ *
+ * @module
+ */
+import { formatDuration, formatThousands, pluralize } from "../format.ts";
+import type { Reading } from "./measurements.ts";
+
+/** The times at which words are published, one after another. */
+export interface WordStream {
+  readonly everyMs: number;
+  /** Time from time zero until the first word. */
+  readonly warmUpMs: number;
+  /** Time from the last word until the end of the run. */
+  readonly coolDownMs: number;
+}
+
+/** Returns the time at which a word is due, in milliseconds since time zero. */
+export function publishAtMs({ everyMs, warmUpMs }: WordStream, word: number): number {
+  return warmUpMs + word * everyMs;
+}
+
+/** Returns the time at which the run ends, in milliseconds since time zero. */
+export function streamEndMs(stream: WordStream, wordCount: number): number {
+  return publishAtMs(stream, wordCount - 1) + stream.coolDownMs;
+}
+
+/**
+ * The result of a stream. A **delivery** is the first receipt of a word by a survivor that does not
+ * publish it, and its latency counts from the time at which the word was due.
+ */
+export interface DeliveryMeasurements {
+  /** Number of robots that do not crash for good. */
+  readonly survivors: number;
+  /** Number of deliveries if every survivor got every word. */
+  readonly expected: number;
+  /** Number of deliveries until the end of the run. */
+  readonly count: number;
+  /** `count` as a fraction of `expected`. */
+  readonly delivered: number;
+  /** The median latency. A missing delivery is infinitely late, so this is null if half are missing. */
+  readonly p50Ms: number | null;
+  /** The 99th percentile of the latency, or null if more than 1% of the deliveries are missing. */
+  readonly p99Ms: number | null;
+  /** The other copies of words that survivors received, per delivery. Null without any delivery. */
+  readonly duplicates: number | null;
+  /** Bytes that survivors sent after the warm-up, per delivery. Null without any delivery. */
+  readonly bytes: number | null;
+  /** The ages at which 1%, 2% and so on of `expected` had happened, as far as the run got. */
+  readonly coverageMs: readonly number[];
+  /** The survivors' ticks and costs in the whole run, including the warm-up. */
+  readonly totals: Reading;
+}
+
+export interface DeliveryTallyOptions {
+  readonly stream: WordStream;
+  readonly wordCount: number;
+  readonly robots: number;
+  readonly crashes: { readonly survivors: number; survives(robot: number): boolean };
+  /** The words that each robot publishes, by the robot's index. All publishers are survivors. */
+  readonly shares: ReadonlyMap<number, readonly number[]>;
+}
+
+/** The costs of a stream, which the survivors' timeline has counted. */
+export interface StreamCosts {
+  /** Bytes sent from the end of the warm-up on. */
+  readonly bytes: number;
+  /** Words that were received by a robot that had them at that time. */
+  readonly redundantWords: number;
+  readonly totals: Reading;
+}
+
+/** The memory that a tally takes for each robot and word: one latency, and its copy for sorting. */
+export const DELIVERY_BYTES = 16;
+
+/** Marks the entry of a robot that publishes the word. */
+const OWN_WORD = -1;
+
+/** Records when each robot has first received each word. */
+export class DeliveryTally {
+  /** Number of deliveries if every survivor gets every word. */
+  readonly expected: number;
+  readonly #options: DeliveryTallyOptions;
+  readonly #endMs: number;
+  /** One row for each word, which keeps the entries in use together. A missing one is infinite. */
+  readonly #latenciesMs: Float64Array;
+  #count = 0;
+  /** Words that a robot has learned although that was no delivery, as after a restart. */
+  #repeats = 0;
+
+  constructor(options: DeliveryTallyOptions) {
+    const { stream, wordCount, robots, crashes, shares } = options;
+    this.#options = options;
+    this.#endMs = streamEndMs(stream, wordCount);
+    this.#latenciesMs = new Float64Array(wordCount * robots).fill(Infinity);
+    this.expected = wordCount * crashes.survivors;
+    for (const [robot, words] of shares) {
+      for (const word of words) this.#latenciesMs[word * robots + robot] = OWN_WORD;
+      this.expected -= words.length;
+    }
+  }
+
+  /** Number of deliveries so far. */
+  get count(): number {
+    return this.#count;
+  }
+
+  /**
+   * Records that a message has brought a robot a word that it lacked. Calls may come in any order.
+   *
+   * @param robot The robot's index. One that crashes for good, or has joined later, is ignored.
+   * @param atMs Milliseconds since time zero. A time after the end of the run is ignored.
+   */
+  add(robot: number, word: number, atMs: number): void {
+    const { stream, robots, crashes } = this.#options;
+    if (atMs > this.#endMs || robot >= robots || !crashes.survives(robot)) return;
+    const at = word * robots + robot;
+    const earlierMs = this.#latenciesMs[at]!;
+    if (earlierMs === Infinity) this.#count += 1;
+    else this.#repeats += 1;
+    // The clocks of real robots agree only to about a millisecond.
+    const latencyMs = Math.max(0, atMs - publishAtMs(stream, word));
+    if (latencyMs < earlierMs) this.#latenciesMs[at] = latencyMs;
+  }
+
+  /** Computes the measurements. Times, duplicates and bytes have three decimals. */
+  measure({ bytes, redundantWords, totals }: StreamCosts): DeliveryMeasurements {
+    const { expected, count } = this;
+    const sorted = this.#latenciesMs.toSorted();
+    const first = sorted.lastIndexOf(OWN_WORD) + 1;
+    const coverageMs: number[] = [];
+    for (let percentile = 1; percentile <= 100; percentile++) {
+      const rank = Math.ceil((percentile * expected) / 100);
+      if (rank > 0 && rank <= count) coverageMs.push(round(sorted[first + rank - 1]!));
+    }
+    return {
+      survivors: this.#options.crashes.survivors,
+      expected,
+      count,
+      delivered: count / expected,
+      p50Ms: coverageMs[49] ?? null,
+      p99Ms: coverageMs[98] ?? null,
+      duplicates: count === 0 ? null : round((redundantWords + this.#repeats) / count),
+      bytes: count === 0 ? null : round(bytes / count),
+      coverageMs,
+      totals,
+    };
+  }
+}
+
+/** Describes the schedule of a stream in one phrase. */
+export function describeStream(stream: WordStream, wordCount: number): string {
+  const warmUp =
+    stream.warmUpMs > 0 ? ` after a warm-up of ${formatDuration(stream.warmUpMs)}` : "";
+  return `${pluralize(wordCount, "word")}, one every ${formatDuration(stream.everyMs)}${warmUp}, and a cool-down of ${formatDuration(stream.coolDownMs)}`;
+}
+
+/** Returns the labels and the texts with which summaries and reports show the deliveries. */
+export function describeDeliveries(
+  deliveries: Omit<DeliveryMeasurements, "coverageMs" | "totals">,
+): [label: string, text: string][] {
+  const { expected, count, delivered, p50Ms, p99Ms, duplicates, bytes } = deliveries;
+  const rows: [string, string][] = [
+    [
+      "delivered",
+      `${formatDelivered(delivered)}: ${formatThousands(count)} of ${formatThousands(expected)}`,
+    ],
+    ["latency", `median ${formatLatency(p50Ms)}, 99th percentile ${formatLatency(p99Ms)}`],
+  ];
+  if (duplicates === null || bytes === null) return rows;
+  const cost = `${duplicates.toFixed(2)} duplicates and ${formatThousands(Math.round(bytes))} bytes per delivery`;
+  return [...rows, ["cost", cost]];
+}
+
+/** Formats the delivered fraction so that only all deliveries are `100%`. */
+export function formatDelivered(fraction: number): string {
+  return `${fraction > 0.9999 ? Math.floor(1e7 * fraction) / 1e5 : Number((100 * fraction).toPrecision(4))}%`;
+}
+
+/** Formats a percentile of the latency, which is null if too many deliveries are missing. */
+export function formatLatency(latencyMs: number | null): string {
+  return latencyMs === null ? "not reached" : formatDuration(latencyMs);
+}
+
+function round(value: number): number {
+  return Math.round(1000 * value) / 1000;
+}
