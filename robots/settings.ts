@@ -20,6 +20,7 @@ import {
 } from "./protocols/choice.ts";
 import { ROBOTS_PER_PROCESS_MAX } from "../lib/robot_list.ts";
 import { CHUNK_BYTES_MAX, WORDS_MAX } from "./secret/split.ts";
+import { BANDWIDTH_RANGE, bandwidthArgument } from "../lib/gossip/network.ts";
 
 /** Maximum number of robots. Memory usually runs out first. */
 export const ROBOTS_MAX = 10_000_000;
@@ -36,6 +37,7 @@ export type Setting = {
     | "Secret"
     | "Stream of words"
     | "Gossip"
+    | "Network"
     | "More faults"
     | "Virtual time";
   readonly description: string;
@@ -59,13 +61,14 @@ export type Setting = {
     | "topology"
     | "secret"
     | "stream"
+    | "network"
     | "message faults"
     | "faults"
     | "ending";
 } & (
   | { readonly type: "integer" | "duration"; readonly range: readonly [min: number, max: number] }
   | { readonly type: "choice" | "name|file"; readonly names: readonly string[] }
-  | { readonly type: "fraction" | "switch" | "text" | "file" }
+  | { readonly type: "fraction" | "switch" | "text" | "file" | "latency" | "bandwidth" }
 );
 
 const FAULT_RATE = { group: "More faults", type: "fraction", partOf: "message faults" } as const;
@@ -282,6 +285,25 @@ export const SETTINGS = {
     default: "bullmq",
     only: "real",
   },
+  latency: {
+    flag: "--latency",
+    group: "Network",
+    description:
+      "one-way latency: a value such as 50ms, a range such as 20ms..80ms, or a CSV matrix between regions",
+    type: "latency",
+    defaultText: "1ms..10ms",
+    real: { defaultText: "none added" },
+    partOf: "network",
+  },
+  mbitPerSec: {
+    flag: "--bandwidth",
+    group: "Network",
+    description: "limit of each robot's upload per second, such as 500kbit, 20Mbit or 1Gbit",
+    type: "bandwidth",
+    defaultText: "unlimited",
+    acceptsNone: true,
+    partOf: "network",
+  },
   duplicate: {
     ...FAULT_RATE,
     flag: "--duplicate",
@@ -344,7 +366,7 @@ export const SETTINGS = {
     flag: "--synchronous",
     group: "Virtual time",
     description:
-      "let all robots tick at the same moment, with a constant latency, as in the round model",
+      "let all robots tick at the same moment, as in the round model; the default latency is then 1ms",
     type: "switch",
     default: false,
     only: "simulated",
@@ -404,6 +426,9 @@ type ValueOf<Name extends SettingName> = {
   "name|file": string;
   text: string;
   file: string;
+  latency: string;
+  /** In Mbit/s. */
+  bandwidth: number;
 }[(typeof SETTINGS)[Name]["type"]];
 
 export type NamedSetting = Setting & { readonly name: SettingName };
@@ -454,6 +479,11 @@ export function requirementOf(
     }
     case "fraction":
       return ["a number from 0 to 1", (value) => isBetween(value, 0, 1)];
+    case "bandwidth":
+      return [
+        `a number from ${BANDWIDTH_RANGE.join(" to ")}`,
+        (value) => isBetween(value, ...BANDWIDTH_RANGE),
+      ];
     case "choice":
       return [
         `one of ${setting.names.join(", ")}`,
@@ -488,12 +518,14 @@ export function checkSettings(values: SettingValues, mode?: RunMode): void {
 
 /** Returns the name of a setting's column in the CSV file of an experiment. */
 export function settingColumn({ flag, type }: Setting): string {
-  return flag.slice(2).replaceAll("-", "_") + (type === "duration" ? "_ms" : "");
+  const unit = type === "duration" ? "_ms" : type === "bandwidth" ? "_mbit_per_sec" : "";
+  return flag.slice(2).replaceAll("-", "_") + unit;
 }
 
 /** Formats a value as it is typed on the command line. */
 export function formatSetting(name: SettingName, value: SettingValues[SettingName]): string {
   if (value === undefined) return "none";
+  if (SETTINGS[name].type === "bandwidth") return bandwidthArgument(Number(value));
   return SETTINGS[name].type === "duration" ? durationArgument(Number(value)) : String(value);
 }
 

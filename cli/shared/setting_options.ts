@@ -11,7 +11,7 @@ import {
   type NamedSetting,
   type RunMode,
 } from "../../robots/settings.ts";
-import { duration, integerInRange, rate, RenamedOption } from "./values.ts";
+import { bandwidth, duration, integerInRange, rate, RenamedOption } from "./values.ts";
 
 const PLACEHOLDERS: Readonly<Record<NamedSetting["type"], string>> = {
   integer: " <n>",
@@ -21,6 +21,8 @@ const PLACEHOLDERS: Readonly<Record<NamedSetting["type"], string>> = {
   "name|file": " <name|file>",
   text: " <text>",
   file: " <file>",
+  latency: " <duration|range|file>",
+  bandwidth: " <bandwidth>",
   switch: "",
 };
 
@@ -51,6 +53,7 @@ export function settingOption(setting: NamedSetting): Option {
   if (type === "integer") option.argParser(integerInRange(...setting.range));
   if (type === "duration") option.argParser(duration(...setting.range));
   if (type === "fraction") option.argParser(rate);
+  if (type === "bandwidth") option.argParser(bandwidth);
   if (type === "choice") option.choices(setting.names);
   return option;
 }

@@ -8,6 +8,7 @@ import { InvalidArgumentError, Option } from "commander";
 import { durationArgument, parseDuration, DAY_MS } from "../../lib/format.ts";
 import { isNodeId, type RobotId } from "../../lib/ids.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
+import { BANDWIDTH_RANGE, bandwidthArgument, parseBandwidth } from "../../lib/gossip/network.ts";
 
 const DECIMAL = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
 
@@ -29,6 +30,18 @@ export function numberInRange(min: number, max: number): (text: string) => numbe
 
 /** Parses a fraction from 0 to 1. */
 export const rate = numberInRange(0, 1);
+
+/** Converts a bandwidth such as `20Mbit` to Mbit/s. */
+export function bandwidth(text: string): number {
+  const mbitPerSec = parseBandwidth(text);
+  if (mbitPerSec === undefined)
+    throw new InvalidArgumentError("Expected bits per second, such as 500kbit, 20Mbit or 1Gbit.");
+  const [min, max] = BANDWIDTH_RANGE;
+  if (mbitPerSec >= min && mbitPerSec <= max) return mbitPerSec;
+  throw new InvalidArgumentError(
+    `Expected a bandwidth from ${bandwidthArgument(min)} to ${bandwidthArgument(max)}.`,
+  );
+}
 
 /**
  * Returns a parser that converts a duration such as `500ms` or `10s` to milliseconds.

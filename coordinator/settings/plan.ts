@@ -91,7 +91,8 @@ export function planRun(given: SettingValues, launch: LaunchOptions): RunOptions
 
 /**
  * Checks whether a run gets the demonstration faults. Any fault setting turns them off, even
- * `--loss 0`. An observed run never has them, because they would distort its numbers.
+ * `--loss 0`. An observed run never has them, nor does one with a given network, because they would
+ * distort its numbers.
  */
 export function hasDemonstrationFaults(
   given: SettingValues,
@@ -99,6 +100,7 @@ export function hasDemonstrationFaults(
 ): boolean {
   return (
     hasWinner(run) &&
+    (given.latency ?? given.mbitPerSec) === undefined &&
     !Object.entries(given).some(([name, value]) => value !== undefined && isFaultSetting(name))
   );
 }

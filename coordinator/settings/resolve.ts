@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
 import { defaultChunkBytes, splitSecret } from "../lifecycle/shares.ts";
 import { streamEndMs, type WordStream } from "../../lib/gossip/deliveries.ts";
@@ -52,11 +52,15 @@ import {
 } from "../../robots/settings.ts";
 import { DEFAULT_SECRET, type RunOptions } from "../options.ts";
 import { plannedFaults } from "./faults.ts";
+import { type Latency, parseLatencyMatrix, parseLatencyRange } from "../../lib/gossip/network.ts";
 
 /** Room for about ten million edges. Parsing them takes several times as much memory. */
 const EDGE_LIST_BYTES_MAX = 128 * 1024 * 1024;
 
-/** The protocol, graph, secret and faults of a run, and the defaults that depend on them. */
+/** Ample for the largest matrix with padding and comments. */
+const MATRIX_BYTES_MAX = 1024 * 1024;
+
+/** The protocol, graph, network, secret and faults of a run, and the defaults that depend on them. */
 export type ResolvedSettings = Pick<
   RunOptions,
   | "robots"
@@ -66,6 +70,7 @@ export type ResolvedSettings = Pick<
   | "protocolSource"
   | "topology"
   | "stream"
+  | "network"
   | "secret"
   | "chunkBytes"
   | "faults"
@@ -108,6 +113,7 @@ export function resolveSettings(
     ...graph,
     ...input,
     ...(stream && { stream }),
+    ...networkOf(given),
     wordCount,
     copies,
     inboxMax,
@@ -357,6 +363,27 @@ function graphOf(
   if (settings.robots !== undefined && robots !== size)
     throw new InvalidValueError(`it has ${size} nodes, but --robots is ${robots}`);
   return { robots: size, topology: { name: "file", file: name, edges } };
+}
+
+function networkOf({ latency: text, mbitPerSec }: SettingValues): Pick<RunOptions, "network"> {
+  if (text === undefined) return mbitPerSec === undefined ? {} : { network: { mbitPerSec } };
+  const latency = refuseInvalid(`--latency ${text}`, () => latencyOf(text));
+  return { network: { latency, ...(mbitPerSec && { mbitPerSec }) } };
+}
+
+function latencyOf(text: string): Latency {
+  const range = parseLatencyRange(text);
+  if (range !== undefined) return range;
+  if (!existsSync(text)) {
+    throw new InvalidValueError(
+      process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined && /\.csv$|\//i.test(text)
+        ? "the container has no such file; Compose mounts the file in HEARSAY_LATENCY_FILE"
+        : "no such file, and not a value such as 50ms or a range such as 20ms..80ms",
+    );
+  }
+  if (statSync(text).size > MATRIX_BYTES_MAX)
+    throw new InvalidValueError(`it is larger than ${formatThousands(MATRIX_BYTES_MAX)} bytes`);
+  return parseLatencyMatrix(readInput(text, "latency matrix").toString(), text);
 }
 
 /** Reads a text file, which may be compressed, as SNAP's downloads are. */

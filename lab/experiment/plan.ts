@@ -293,5 +293,5 @@ function axesOf(list: List): Axis[] {
 
 function cellOf({ type }: List, value: Value): string | number | boolean {
   // pandas would leave rows with an empty cell out of its groups.
-  return value ?? (type === "duration" ? Infinity : "none");
+  return value ?? (type === "duration" || type === "bandwidth" ? Infinity : "none");
 }

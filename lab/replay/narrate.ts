@@ -43,6 +43,8 @@ function describeStep(step: SimulationStep, plan: FaultPlan): string {
       return `${robotName(step.peer)}'s inbox is full: ${step.messageId} from ${robotName(step.robot)} is rejected`;
     case "undelivered":
       return `${robotName(step.peer)} is down: ${step.messageId} from ${robotName(step.robot)} is lost`;
+    case "unsent":
+      return `${step.messageId} from ${robotName(step.robot)} to ${robotName(step.peer)} is dropped: ${step.reason}`;
     case "altered":
       return `${formatRoute(step)} is altered (${step.count}): ${formatRule(step.rule, plan)}`;
     case "received":

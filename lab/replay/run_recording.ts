@@ -105,6 +105,9 @@ export class RunRecording {
       case "lost":
         this.#message(atUs, this.#isPartition(step.rule) ? "cut" : "loss", step);
         break;
+      case "unsent":
+        this.#message(atUs, "loss", step);
+        break;
       case "undelivered":
         this.#message(atUs, "down", step);
         break;

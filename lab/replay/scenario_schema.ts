@@ -16,6 +16,7 @@ import {
 } from "../../robots/settings.ts";
 import { planSchema } from "../../lib/simulation/replay_file.ts";
 import { timeMs, COMMON_FIELDS } from "../../lib/simulation/scenario_replay.ts";
+import { BANDWIDTH_RANGE, LATENCY_MS_MAX, REGIONS_MAX } from "../../lib/gossip/network.ts";
 
 /** Upper bound for counts; larger values make no practical difference. */
 const COUNT_MAX = 1_000_000;
@@ -66,6 +67,37 @@ const topology = z.discriminatedUnion(
   },
 );
 
+const latencyMs = z.number().min(0).max(LATENCY_MS_MAX);
+
+const latencyRange = z
+  .strictObject({ minMs: latencyMs, maxMs: latencyMs })
+  .refine(({ minMs, maxMs }) => minMs <= maxMs, "a range whose minMs does not exceed its maxMs");
+
+const latencyMatrix = z
+  .strictObject({
+    file: z.string(),
+    regions: z.array(z.string()).min(1).max(REGIONS_MAX).readonly(),
+    rowsMs: z.array(z.array(latencyMs).readonly()).readonly(),
+  })
+  .refine(
+    ({ regions, rowsMs }) => [rowsMs, ...rowsMs].every(({ length }) => length === regions.length),
+    "a matrix with a row and a column for each region",
+  );
+
+const BANDWIDTH = `a number from ${BANDWIDTH_RANGE.join(" to ")}`;
+
+const network = z.strictObject(
+  {
+    latency: z.union([latencyRange, latencyMatrix], "a range or a matrix").optional(),
+    mbitPerSec: z
+      .number(BANDWIDTH)
+      .min(BANDWIDTH_RANGE[0], BANDWIDTH)
+      .max(BANDWIDTH_RANGE[1], BANDWIDTH)
+      .optional(),
+  },
+  "an object",
+);
+
 type Plain = PlainSettings<"simulated">;
 
 const plainFields = Object.fromEntries<unknown>(
@@ -92,6 +124,7 @@ export const robotScenario = z
       wordBytes: integer(1, CHUNK_BYTES_MAX).exactOptional(),
       protocol,
       topology: topology.exactOptional(),
+      network: network.optional(),
       transfer: z
         .strictObject({
           chunkBytes: integer(16, CHUNK_BYTES_MAX),

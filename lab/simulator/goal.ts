@@ -16,6 +16,7 @@ import type { ProtocolActivity } from "./protocol_activity.ts";
 import type { RobotScenario } from "./scenario.ts";
 import type { StepDispatcher } from "./step_dispatcher.ts";
 import type { TimingWheel } from "./timing_wheel.ts";
+import type { UploadCounts } from "../../lib/gossip/network.ts";
 
 export interface GoalOptions {
   readonly scenario: RobotScenario;
@@ -40,6 +41,8 @@ export interface WorldState {
   /** The indexes of all robots, in the order in which visiting them is fastest. */
   readonly startOrder: Int32Array;
   readonly medium: Medium;
+  /** The signs so far that the bandwidth is exceeded, if it is limited. */
+  readonly uploads: UploadCounts | undefined;
   readonly processes: SimulatedProcesses;
   readonly activity: ProtocolActivity | undefined;
   /** The work of the survivors. */

@@ -32,7 +32,9 @@ export function bytesNeeded(scenario: RobotScenario): number {
   if (!hasWinner(scenario))
     return Math.max(robots * PROTOCOL_BYTES, inFlightBytesMax(scenario)) + graphBytes;
   const protocolBytes = isAntiEntropy(protocol)
-    ? 0
+    ? scenario.network
+      ? inFlightBytesMax({ ...scenario, words: 0 })
+      : 0
     : robots * PROTOCOL_BYTES + inFlightBytesMax(scenario);
   return robotBytes + protocolBytes + graphBytes;
 }

@@ -1,6 +1,6 @@
 /**
- * The simulated network: applies the fault plan and latency to each message. Messages are encoded
- * only if a fault needs their bytes or the `wire` option is set.
+ * The simulated network: applies the bandwidth, the fault plan and the latency to each message.
+ * Messages are encoded only if a fault needs their bytes or the `wire` option is set.
  *
  * @module
  */
@@ -14,13 +14,23 @@ import { encodeMessage } from "../../robots/engine/envelope.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import { InFlight } from "./in_flight.ts";
 import type { Population } from "./population.ts";
-import type { RobotScenario } from "./scenario.ts";
+import { latencyOf, type RobotScenario } from "./scenario.ts";
 import type { SharedLink } from "./shared_link.ts";
 import { type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";
 import type { StepDispatcher } from "./step_dispatcher.ts";
 import type { SecretMessage } from "../invariants/checker.ts";
 import type { SecretSummary, SecretUpdate } from "../../robots/secret/secret_replica.ts";
 import { secretCodec, secretMessageBytes } from "../../robots/secret/codec.ts";
+import {
+  drawLatencyMs,
+  type Latency,
+  latencyRangeOf,
+  SENDER_CRASHED,
+  type Upload,
+  UPLOAD_FULL,
+  UploadQueues,
+} from "../../lib/gossip/network.ts";
+import { messageId } from "../../lib/ids.ts";
 
 /**
  * Number of sequence numbers reserved for each start of a robot. Random faults are derived from
@@ -47,11 +57,16 @@ export class Medium {
   readonly codec: ReplicaCodec<SecretSummary, SecretUpdate>;
   readonly #options: MediumOptions;
   readonly #latencies: KeyedRandom;
-  readonly #latencyUs: number;
-  readonly #jitterUs: number;
+  readonly #latency: Latency;
+  readonly #isLatencyRandom: boolean;
+  readonly #queues: UploadQueues | undefined;
+  /** With limited bandwidth, the upload of each message in flight, by slot. */
+  readonly #uploads: Upload[] = [];
   readonly #context: MutableContext;
   #faulty: boolean;
   #message: SecretMessage | undefined;
+  /** The upload of the message that is being sent. */
+  #upload: Upload | undefined;
   #messages = 0;
   #payloads = 0;
   #bytes = 0;
@@ -62,8 +77,10 @@ export class Medium {
     this.#options = options;
     this.codec = secretCodec(options.scenario.words);
     this.#latencies = new KeyedRandom(`${scenario.seed}:latencies`);
-    this.#latencyUs = Math.max(Math.round(scenario.latencyMs * 1000), LOOKAHEAD_US);
-    this.#jitterUs = Math.round(scenario.latencyJitterMs * 1000);
+    this.#latency = latencyOf(scenario);
+    this.#isLatencyRandom = "minMs" in this.#latency && this.#latency.minMs < this.#latency.maxMs;
+    const { mbitPerSec } = scenario.network ?? {};
+    this.#queues = mbitPerSec === undefined ? undefined : new UploadQueues(mbitPerSec);
     this.#faulty = !injector.idle;
     this.#context = {
       from: "",
@@ -97,6 +114,33 @@ export class Medium {
     return this.#delayedUntilUs;
   }
 
+  /** The longest latency of a message. */
+  get latencyUsMax(): number {
+    return Math.ceil(latencyRangeOf(this.#latency).maxMs * 1000);
+  }
+
+  /** Counts the survivors' messages that are backed up in their upload queues. */
+  backlog(nowUs: number): number {
+    const { crashes } = this.#options.population;
+    return this.#queues?.backlog(nowUs / 1000, (robot) => crashes.survives(robot)) ?? 0;
+  }
+
+  /** Empties the upload queue of a robot that has crashed. */
+  discardUploads(robot: number, nowUs: number): void {
+    this.#queues?.discard(robot, nowUs / 1000);
+  }
+
+  /** Checks that a message that is due has left its sender. If it has not, frees its slot. */
+  confirmArrival(slot: number): boolean {
+    if (this.#queues === undefined || !this.#uploads[slot]!.isDiscarded) return true;
+    const { steps, population } = this.#options;
+    const from = this.inFlight.from(slot);
+    const id = this.inFlight.messageId(slot, population.ids[from]!);
+    steps.unsent(from, this.inFlight.to(slot), id, SENDER_CRASHED);
+    this.inFlight.drop(slot);
+    return false;
+  }
+
   /** Stops injecting faults. Messages already in flight are unaffected. */
   heal(): void {
     this.#faulty = false;
@@ -118,6 +162,12 @@ export class Medium {
     this.#bytes += bytes;
     sample.countSend(bytes, hasWords);
     steps.sent(from, to, message, bytes);
+    if (this.#queues !== undefined) {
+      this.#upload = this.#queues.add(from, bytes, nowUs / 1000);
+      sample.countUpload(this.#upload);
+      if (this.#upload === undefined)
+        return steps.unsent(from, to, messageId(message), UPLOAD_FULL);
+    }
     if (this.#faulty) this.#applyFaults(from, to, message, nowUs);
     else this.#scheduleArrival(from, to, to, message, 0, undefined, nowUs);
   }
@@ -172,19 +222,23 @@ export class Medium {
     nowUs: number,
     copy = 0,
   ): void {
-    const { population, wheel, wire, link } = this.#options;
-    let travelUs = this.#latencyUs;
-    if (this.#jitterUs > 0) {
+    const { scenario, population, wheel, wire, link } = this.#options;
+    if (this.#isLatencyRandom) {
       const { keys } = population;
       this.#latencies.select(keys[from]!, keys[to], sequence(message), copy);
-      travelUs += Math.floor(this.#latencies.next() * this.#jitterUs);
     }
-    const atUs = nowUs + travelUs + Math.round(delayMs * 1000);
+    const latencyUs =
+      1000 * drawLatencyMs(this.#latency, from, to, scenario.robots, this.#latencies.next);
+    const travelUs = this.#isLatencyRandom ? Math.floor(latencyUs) : Math.round(latencyUs);
+    const upload = this.#upload;
+    const leavesUs = upload === undefined ? nowUs : Math.round(upload.leavesAtMs * 1000);
+    const atUs = leavesUs + Math.max(travelUs, LOOKAHEAD_US) + Math.round(delayMs * 1000);
     // Discard a message that would arrive after the simulation ends.
     if (atUs > WHEEL_US_MAX) return;
     if (delayMs > 0) this.#delayedUntilUs = Math.max(this.#delayedUntilUs, atUs);
     const bytes = corrupted ?? (wire ? encodeMessage(message, this.codec) : undefined);
     const slot = this.inFlight.put(from, receiver, message, bytes);
+    if (upload !== undefined) this.#uploads[slot] = upload;
     if (link === undefined) wheel.schedule(atUs, EVENT.arrive, slot, 0);
     else link.send(slot, from, receiver, bytes!.length, atUs);
   }

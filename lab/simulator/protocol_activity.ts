@@ -7,6 +7,7 @@ import { formatThousands } from "../../lib/format.ts";
 import { ProtocolError } from "../../robots/protocols/runner.ts";
 import { type InFlight, NAMED_MESSAGE_BYTES } from "./in_flight.ts";
 import { type RobotScenario, storedEdgesMax } from "./scenario.ts";
+import { latencyRangeOf, UPLOAD_MESSAGES_MAX } from "../../lib/gossip/network.ts";
 
 /** Bounds on the number of messages in flight that a run is allowed for flooding a complete graph. */
 const FLOOD_MESSAGES_MIN = 100_000;
@@ -47,7 +48,16 @@ export function inFlightBytesMax(scenario: RobotScenario, senders = scenario.rob
     2 * storedEdgesMax(scenario) * words,
     senders * (SENDER_MESSAGES + words),
   );
-  return Math.min(messages * copies, MESSAGES_MAX) * NAMED_MESSAGE_BYTES;
+  return (
+    Math.min((messages + senders * networkMessagesMax(scenario)) * copies, MESSAGES_MAX) *
+    NAMED_MESSAGE_BYTES
+  );
+}
+
+/** Returns how many further messages of each sender the given network may hold. */
+function networkMessagesMax({ network, gossipMs }: RobotScenario): number {
+  const rounds = latencyRangeOf(network?.latency).maxMs / gossipMs;
+  return SENDER_MESSAGES * rounds + (network?.mbitPerSec ? UPLOAD_MESSAGES_MAX : 0);
 }
 
 export class ProtocolActivity {

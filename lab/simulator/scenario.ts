@@ -9,6 +9,7 @@ import type { TopologyChoice } from "../../lib/gossip/topology.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { COMMON_DEFAULTS, type Scenario } from "../../lib/simulation/scenario.ts";
 import { plainSettings, SETTINGS, type PlainSettings } from "../../robots/settings.ts";
+import type { Latency, NetworkSettings } from "../../lib/gossip/network.ts";
 
 /** A gossip tick that is skipped because it is not needed to reproduce a failure. */
 export interface SkippedTick {
@@ -48,6 +49,11 @@ export interface RobotScenario extends Scenario, PlainSettings<"simulated"> {
   readonly topology?: TopologyChoice;
   /** The times at which the words are published. @default all words exist at time zero */
   readonly stream?: WordStream;
+  /**
+   * The network that the user has given, which is never drawn, healed or shrunk. Its latency replaces
+   * `latencyMs` and `latencyJitterMs`.
+   */
+  readonly network?: NetworkSettings | undefined;
   /**
    * Makes the secret a file and limits the bandwidth.
    *
@@ -102,8 +108,20 @@ export function convergenceRounds(robots: number): number {
   return 40 + 10 * Math.ceil(Math.log2(Math.max(robots, 2)));
 }
 
+/** Returns the latency that applies to a scenario's messages. */
+export function latencyOf({
+  network,
+  latencyMs,
+  latencyJitterMs,
+}: Pick<RobotScenario, "network" | "latencyMs" | "latencyJitterMs">): Latency {
+  return network?.latency ?? { minMs: latencyMs, maxMs: latencyMs + latencyJitterMs };
+}
+
 /** Returns a bound on the edges of the graph without building it. A complete graph stores none. */
-export function storedEdgesMax({ robots, topology }: RobotScenario): number {
+export function storedEdgesMax({
+  robots,
+  topology,
+}: Pick<RobotScenario, "robots" | "topology">): number {
   if (topology === undefined) return 0;
   if (topology.name === "file") return topology.edges.length / 2;
   // Of the graphs that have neither parameter, the grid is the densest.

@@ -13,6 +13,7 @@ import { EVENT, LOOKAHEAD_US } from "./events.ts";
 import type { GoalOptions, GoalOutcome, RunGoal, WorldState } from "./goal.ts";
 import { ResultPublishing } from "./result_publishing.ts";
 import { WHEEL_US_MAX } from "./timing_wheel.ts";
+import { describeCongestion } from "../../lib/gossip/network.ts";
 
 /** Virtual time kept free after the last event for scheduling retries, which wait 200 ms. */
 const END_MARGIN_US = 1_000_000;
@@ -229,12 +230,12 @@ export class SecretGoal implements RunGoal {
   }
 
   onLastPermanentCrash(): void {
-    const { population, scenario, wheel } = this.#options;
+    const { population, wheel } = this.#options;
     this.#checkCompletion();
     if (!population.components) return;
     // The last messages of the crashed robots may still bring words into a component.
-    const travelUs = Math.ceil((scenario.latencyMs + scenario.latencyJitterMs) * 1000);
-    const arrivedUs = Math.max(this.#world.nowUs + travelUs, this.#world.medium.delayedUntilUs);
+    const { latencyUsMax, delayedUntilUs } = this.#world.medium;
+    const arrivedUs = Math.max(this.#world.nowUs + latencyUsMax, delayedUntilUs);
     wheel.schedule(Math.min(arrivedUs + this.#gossipUs, WHEEL_US_MAX), EVENT.checkComponents, 0, 0);
   }
 
@@ -300,8 +301,10 @@ export class SecretGoal implements RunGoal {
     const { steps } = this.#options;
     if (this.#isAtTarget) return;
     // The final checks test liveness, which is guaranteed only at the deadline after faults end.
-    const isCutShort =
-      this.#hasTimedOut && (this.#world.neverHeals || this.#world.nowUs < this.#deadlineUs());
+    // An exceeded bandwidth delays and drops messages like a fault that never ends.
+    const neverHeals =
+      this.#world.neverHeals || describeCongestion(this.#world.uploads) !== undefined;
+    const isCutShort = this.#hasTimedOut && (neverHeals || this.#world.nowUs < this.#deadlineUs());
     if (this.#dieOut) steps.diedOut(this.#dieOut.components !== undefined);
     const mayBeUnfinished = this.#hasEndlessOutages
       ? !this.#hasBrokenPromise

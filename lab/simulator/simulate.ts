@@ -110,6 +110,7 @@ export function simulate(
     protocolModule: options.protocolModule,
   });
   const outcome = world.run();
+  const { uploads } = world;
   return {
     traceHash: steps.traceHash,
     events: world.events,
@@ -119,6 +120,7 @@ export function simulate(
       ...outcome.result,
       messages: { sent: world.medium.messages },
       payloadMessages: world.medium.payloads,
+      ...(uploads && { uploads }),
       ...(world.activity && { messagesByName: Object.fromEntries(world.activity.messagesByName) }),
       violations: steps.violations,
     },

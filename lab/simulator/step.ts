@@ -34,6 +34,8 @@ export type SimulationStep = { readonly atMs: number } & (
   | ({ readonly kind: "overflowed" } & MessageRoute)
   /** A message from `robot` was lost because `peer` was down, or crashed before reading it. */
   | ({ readonly kind: "undelivered" } & MessageRoute)
+  /** A message never left `robot`, because its upload queue was full or it crashed. */
+  | ({ readonly kind: "unsent"; readonly reason: string } & MessageRoute)
   /** A fault rule delayed, duplicated or corrupted a message. */
   | ({ readonly kind: "altered"; readonly rule: number; readonly count: number } & MessageStep)
   /** `robot` received a message from `peer`. A reply, if any, is recorded as a separate step. */

@@ -41,6 +41,7 @@ const TAG = {
   content: 20,
   crashStopped: 21,
   undelivered: 22,
+  unsent: 30,
 } as const;
 
 type Untimed = SimulationStep extends infer S
@@ -204,6 +205,11 @@ export class StepDispatcher {
   undelivered(robot: number, peer: number, id: MessageId): void {
     this.#hash?.add(TAG.undelivered, robot, peer);
     if (this.#recorder) this.#record({ kind: "undelivered", robot, peer, messageId: id });
+  }
+
+  unsent(robot: number, peer: number, id: MessageId, reason: string): void {
+    this.#hash?.add(TAG.unsent, robot, peer);
+    if (this.#recorder) this.#record({ kind: "unsent", robot, peer, messageId: id, reason });
   }
 
   altered(robot: number, peer: number, message: SecretMessage, rule: number, count: number): void {

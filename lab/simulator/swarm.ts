@@ -19,9 +19,11 @@ import {
 } from "../../lib/faults/permanent_crashes.ts";
 import { familyOf, type Rule, RULE_KINDS, type RuleKind } from "../../lib/faults/plan.ts";
 import { SwarmRandom } from "../../lib/simulation/swarm_random.ts";
-import { convergenceRounds, type RobotScenario } from "./scenario.ts";
+import { convergenceRounds, type RobotScenario, storedEdgesMax } from "./scenario.ts";
 import { drawRule, withRandomWindow } from "../../lib/simulation/swarm_rules.ts";
 import { hasWinner, isAntiEntropy, withParameters } from "../../robots/protocols/choice.ts";
+import { hopMsMax } from "../../lib/gossip/network.ts";
+import { encodedBytesOf } from "../../robots/secret/flow_control.ts";
 
 /**
  * Scenario settings that {@linkcode swarmScenario} randomizes. To keep a setting unchanged, pass
@@ -160,6 +162,7 @@ export function roundsAllowed(scenario: Omit<RobotScenario, "convergenceRoundsMa
     convergenceRounds(robots) +
     topologyRounds(scenario) +
     transferRounds(scenario) +
+    networkRounds(scenario) +
     Math.ceil(extraMs / gossipMs)
   );
 }
@@ -177,12 +180,30 @@ export function topologyRounds(scenario: Omit<RobotScenario, "convergenceRoundsM
     return Math.ceil(wasted * (convergenceRounds(scenario.robots) + transferRounds(scenario)));
   }
   const crashes = new PermanentCrashes(scenario.plan, scenario);
+  const hopMs = latencyMs + latencyJitterMs + networkHopMs(scenario);
   return spreadRoundsMax(graph, {
     isPushPull: isAntiEntropy(protocol) && protocol.parameters.exchange === "push-pull",
-    exchangeRounds: Math.ceil((MESSAGES_PER_EXCHANGE * (latencyMs + latencyJitterMs)) / gossipMs),
+    exchangeRounds: Math.ceil((MESSAGES_PER_EXCHANGE * hopMs) / gossipMs),
     survives: (robot) => crashes.survives(robot),
     updates: updatesOf(scenario),
   });
+}
+
+/** Returns the further rounds to allow if each round's exchange must cross the given network. */
+export function networkRounds(scenario: Omit<RobotScenario, "convergenceRoundsMax">): number {
+  const exchangeRounds = (MESSAGES_PER_EXCHANGE * networkHopMs(scenario)) / scenario.gossipMs;
+  return Math.ceil(
+    exchangeRounds * (convergenceRounds(scenario.robots) + transferRounds(scenario)),
+  );
+}
+
+/** Returns the time in which a robot can send the secret to all the peers that it contacts at once. */
+function networkHopMs(scenario: Omit<RobotScenario, "convergenceRoundsMax">): number {
+  const { network, protocol, robots, words, wordBytes = 0 } = scenario;
+  if (network === undefined) return 0;
+  const degree = scenario.topology ? (2 * storedEdgesMax(scenario)) / robots : robots;
+  const peers = isAntiEntropy(protocol) ? protocol.parameters.fanout : degree;
+  return hopMsMax(network, peers * encodedBytesOf({ wordCount: words, bytes: words * wordBytes }));
 }
 
 function transferRounds(scenario: Pick<RobotScenario, "words" | "wordBytes">): number {

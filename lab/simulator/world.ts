@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { GossipTimeline, TimelineSample } from "../../lib/gossip/measurements.ts";
+import { GossipTimeline, TimelineSample, uploadCountsOf } from "../../lib/gossip/measurements.ts";
 import { type Draft, emptyDraft } from "../../robots/engine/message.ts";
 import { KeyedRandom } from "../../lib/random.ts";
 import { PeerBlocks, type PeerRange } from "../../robots/engine/peer_blocks.ts";
@@ -32,6 +32,7 @@ import type { SecretSummary, SecretUpdate } from "../../robots/secret/secret_rep
 import type { GoalOptions, GoalOutcome, RunGoal, WorldState } from "./goal.ts";
 import { ObserverGoal } from "./observer_goal.ts";
 import { SecretGoal } from "./secret_goal.ts";
+import { hasRegions, type UploadCounts } from "../../lib/gossip/network.ts";
 
 /**
  * Robot count threshold for large-cluster mode. In this mode, interchangeable robots tick in
@@ -161,6 +162,11 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
 
   get isHealed(): boolean {
     return this.#healed;
+  }
+
+  get uploads(): UploadCounts | undefined {
+    if (this.#options.scenario.network?.mbitPerSec === undefined) return undefined;
+    return { ...uploadCountsOf(this.timeline.samples), backlog: this.medium.backlog(this.#nowUs) };
   }
 
   get hasPendingCrashes(): boolean {
@@ -293,7 +299,7 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
         if (this.#isCurrent(subject, detail)) this.#tick(subject, this.#ticks[subject]!, 0);
         return;
       case EVENT.arrive:
-        this.#delivery.arrive(subject, nowUs);
+        if (this.medium.confirmArrival(subject)) this.#delivery.arrive(subject, nowUs);
         return;
       case EVENT.hop:
         if (this.#options.link!.advance(subject, nowUs)) this.#delivery.arrive(subject, nowUs);
@@ -464,6 +470,7 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
 
   #onExit(robot: number): void {
     this.#delivery.discard(robot);
+    this.medium.discardUploads(robot, this.#nowUs);
     this.#sampleOf(robot).running -= 1;
     this.#goal.onExit?.(robot);
   }
@@ -494,11 +501,18 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
   }
 }
 
-/** Checks that a robot's number has no meaning to the protocol, the graph, the sources or the plan. */
-function areInterchangeable({ protocol, topology, sources, plan }: RobotScenario): boolean {
+/** Checks that a robot's number has no meaning to the protocol, graph, regions, sources or plan. */
+function areInterchangeable({
+  protocol,
+  topology,
+  network,
+  sources,
+  plan,
+}: RobotScenario): boolean {
   return (
     isAntiEntropy(protocol) &&
     !topology &&
+    !hasRegions(network) &&
     !namedSources(sources) &&
     robotsInPlan(plan).length === 0
   );

@@ -14,6 +14,7 @@ import { convergenceRounds, DEFAULT_SCENARIO, type RobotScenario } from "../simu
 import {
   type Adjustable,
   PHASE_PERIODS_MAX,
+  networkRounds,
   roundsAllowed,
   topologyRounds,
   ADJUSTABLE,
@@ -160,7 +161,7 @@ function scenarioOf(
   resolved: ResolvedSettings,
   swarm: boolean,
 ): RobotScenario {
-  const { protocol, topology, faults } = resolved;
+  const { protocol, topology, network, faults } = resolved;
   const { deadlineMs } = given;
   const settings: RobotScenario = {
     ...DEFAULT_SCENARIO,
@@ -168,6 +169,7 @@ function scenarioOf(
     ...secretSizeOf(given, resolved),
     protocol,
     ...(topology && { topology }),
+    ...(network && { network }),
     // With jitter, a robot could pass on a word in the round in which it has learned it.
     ...(given.synchronous && { latencyJitterMs: 0 }),
     plan: withKills(faults, given),
@@ -223,7 +225,7 @@ export function defaultTimeoutMs(settings: RobotScenario): number {
     0,
     ...plan.rules.map(({ afterMs = 0, untilMs }) => untilMs ?? afterMs),
   );
-  const rounds = convergenceRounds(robots) + topologyRounds(settings);
+  const rounds = convergenceRounds(robots) + topologyRounds(settings) + networkRounds(settings);
   const limitMs = lastChangeMs + planDuration(plan).stallMs + TIME_LIMIT_FACTOR * rounds * gossipMs;
   return Math.min(limitMs, Math.floor(VIRTUAL_MS_MAX / 2)) + quietMs;
 }
@@ -261,10 +263,10 @@ export function checkRobotNames(
 
 /** @throws UserError (exit code 2) if the run could exceed the virtual time limit. */
 function checkVirtualTimeLimit(scenario: RobotScenario, isDeadlineGiven: boolean): void {
-  // Most runs end long before the deadline for a graph or for few survivors, so that may lie beyond
-  // the end of virtual time.
-  const { topology: _, ...bounded } = scenario;
-  if (!isDeadlineGiven && topologyRounds(scenario) > 0)
+  // Most runs end long before the deadline for a graph, a slow network or few survivors, so that may
+  // lie beyond the end of virtual time.
+  const { topology: _, ...bounded } = { ...scenario, network: undefined };
+  if (!isDeadlineGiven && topologyRounds(scenario) + networkRounds(scenario) > 0)
     bounded.convergenceRoundsMax = Math.min(
       scenario.convergenceRoundsMax,
       roundsAllowed({ ...bounded, plan: NO_FAULTS }),

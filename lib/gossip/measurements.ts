@@ -5,6 +5,7 @@
  * @module
  */
 import { formatDuration, formatThousands, percent } from "../format.ts";
+import type { Upload, UploadCounts } from "./network.ts";
 
 /** The percentage of the robots that must have the secret at each milestone. */
 const MILESTONES = { p50: 50, p90: 90, p99: 99, all: 100 } as const;
@@ -80,6 +81,10 @@ export class TimelineSample {
   running = 0;
   /** Change in the number of robots that have the whole secret. */
   complete = 0;
+  /** The increases in the three {@linkcode UploadCounts}. */
+  uploadDrops = 0;
+  uploadBacklog = 0;
+  uploadsSaturated = 0;
 
   constructor(atMs: number) {
     this.atMs = atMs;
@@ -95,6 +100,12 @@ export class TimelineSample {
   /** Counts a received message that carried `words`, of which the robot lacked `newWords`. */
   countPayload(words: number, newWords: number): void {
     this.redundantWords += words - newWords;
+  }
+
+  /** Counts the result of adding a message to an upload queue. */
+  countUpload(upload: Upload | undefined): void {
+    if (upload === undefined) this.uploadDrops += 1;
+    else if (upload.saturates) this.uploadsSaturated += 1;
   }
 
   add(other: TimelineSample): void {
@@ -220,6 +231,17 @@ export function coverageTimes(
       timesMs.push(Math.round(Math.max(0, sample.atMs - startedAtMs)));
   }
   return timesMs;
+}
+
+/** Adds up the signs of exceeded bandwidth in a run's samples. */
+export function uploadCountsOf(samples: readonly TimelineSample[]): UploadCounts {
+  const total = new TimelineSample(0);
+  for (const sample of samples) total.add(sample);
+  return {
+    dropped: total.uploadDrops,
+    backlog: total.uploadBacklog,
+    saturated: total.uploadsSaturated,
+  };
 }
 
 /** Formats rounds with their fraction: `2.60`. */

@@ -7,6 +7,7 @@
 import type { DeliveryMeasurements } from "./deliveries.ts";
 import type { DieOut, GossipMeasurements } from "./measurements.ts";
 import type { RunObservation } from "./observation.ts";
+import type { UploadCounts } from "./network.ts";
 
 /**
  * The way in which a run ended. `reason` is a phrase for the user. Displays list every `kind` in a
@@ -34,6 +35,8 @@ export interface GossipTotals {
   readonly messages: { readonly sent: number };
   /** Number of sent messages that carried words of the secret. */
   readonly payloadMessages: number;
+  /** Present if the bandwidth is limited. Any count above 0 means that it was exceeded. */
+  readonly uploads?: UploadCounts | undefined;
   /** Number of messages sent under each name. Anti-entropy does not name its messages. */
   readonly messagesByName?: Readonly<Record<string, number>> | undefined;
 }

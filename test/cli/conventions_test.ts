@@ -110,6 +110,8 @@ test("a name has the same placeholder and accepts the same values in every comma
   for (const [flag, uses] of Map.groupBy(options, (use) => use.flag)) {
     // In `test`, this option takes the names of Maelstrom's graphs, and no file.
     if (flag === "--topology") continue;
+    // Maelstrom's latency is a mean, whose distribution has an option of its own.
+    if (flag === "--latency") continue;
     const kinds = uses.map(({ option }) => {
       const accepted = SAMPLES.filter(
         (text) => !JSON.stringify(parse(option, text)).startsWith('"rejected'),

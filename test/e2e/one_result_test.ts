@@ -20,6 +20,7 @@ const SHARED: Record<Exclude<keyof GossipResult, "observation" | "deliveries">, 
   hasStopped: true,
   messages: true,
   payloadMessages: true,
+  uploads: true,
   messagesByName: true,
   violations: true,
 };

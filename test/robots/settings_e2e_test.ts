@@ -44,6 +44,8 @@ const SAMPLES: Partial<Record<SettingName, [Value, Value]>> = {
   secretFile: ["plan.json", "push.ts"],
   faults: ["plan.json", undefined],
   sources: ["r1-r4", "4"],
+  latency: ["regions.csv", "2ms..4ms"],
+  mbitPerSec: [20, 0.5],
   quietMs: [50, 60],
   killEveryMs: [500_000, 600_000],
   timeoutMs: [200_000, 300_000],
@@ -103,6 +105,7 @@ function enterSampleDirectory(): string {
   const rules = [{ kind: "loss", rate: 0.03, to: ["r2"] }];
   writeFileSync("plan.json", JSON.stringify({ seed: script({ failing: [7] }), rules }));
   writeFileSync("push.ts", PUSH_PROTOCOL);
+  writeFileSync("regions.csv", "from,a,b\na,1,2\nb,3,1\n");
   return directory;
 }
 

@@ -1,0 +1,352 @@
+/**
+ * The network between the robots: the latency of a message, and the bandwidth of each robot's upload.
+ * Unlike a fault, it stays the same for the whole run. Real and simulated robots share this code.
+ *
+ * ```text
+ * send ─► the sender's upload queue ─► transmission ─► latency ─► the recipient
+ * ```
+ *
+ * @module
+ */
+import { InvalidValueError } from "../errors.ts";
+import { durationArgument, formatThousands, parseDuration, pluralize, quote } from "../format.ts";
+
+/** The largest one-way latency. A simulation has time for only about 70 such hops. */
+export const LATENCY_MS_MAX = 60_000;
+
+/** The limits of `--bandwidth` in Mbit/s: 100 bit/s and 1 Tbit/s. */
+export const BANDWIDTH_RANGE = [0.0001, 1_000_000] as const;
+
+/** Every cloud has fewer regions. A matrix is part of the configuration that real robots poll. */
+export const REGIONS_MAX = 64;
+
+/** The capacity of an upload queue in messages, which is Linux's default `txqueuelen`. */
+export const UPLOAD_MESSAGES_MAX = 1000;
+
+/** The capacity of an upload queue in bytes: room to send a word of 64 KiB to 250 neighbors. */
+export const UPLOAD_BYTES_MAX: number = 16 * 1024 * 1024;
+
+/**
+ * A run may end while some message is being transmitted. Only one that needs longer than this to
+ * leave its sender counts as a backlog.
+ */
+export const BACKLOG_MS_MIN = 1000;
+
+/** The reasons for which a message never leaves its sender. */
+export const UPLOAD_FULL = "the upload queue was full";
+export const SENDER_CRASHED = "the sender crashed before it had left the upload queue";
+
+/** A latency that is drawn uniformly for each message. It is constant if both bounds are equal. */
+export interface LatencyRange {
+  readonly minMs: number;
+  readonly maxMs: number;
+}
+
+/** The one-way latencies between regions. */
+export interface LatencyMatrix {
+  /** The path from which the matrix was read, for printed commands. */
+  readonly file: string;
+  readonly regions: readonly string[];
+  /** `rowsMs[a][b]` is the latency from region a to region b. */
+  readonly rowsMs: readonly (readonly number[])[];
+}
+
+export type Latency = LatencyRange | LatencyMatrix;
+
+/** The values of `--latency` and `--bandwidth`. */
+export interface NetworkSettings {
+  /** @default none for real robots, and the scenario's own latency for simulated ones */
+  readonly latency?: Latency | undefined;
+  /** The bandwidth of each robot's upload. @default unlimited */
+  readonly mbitPerSec?: number | undefined;
+}
+
+/** The signs that the survivors had more to send than their bandwidth allowed. */
+export interface UploadCounts {
+  /** Messages that were dropped because an upload queue was full. */
+  readonly dropped: number;
+  /** Messages that were still queued when the run ended; see {@linkcode BACKLOG_MS_MIN}. */
+  readonly backlog: number;
+  /** Robots that sent more during a stream than they could transmit in that time. */
+  readonly saturated: number;
+}
+
+/** A message in an upload queue. */
+export interface Upload {
+  readonly bytes: number;
+  readonly sentAtMs: number;
+  /** The time at which its last byte has been transmitted. */
+  readonly leavesAtMs: number;
+  /** Whether this is the message with which its sender became {@linkcode UploadCounts.saturated}. */
+  readonly saturates: boolean;
+  /** Whether the sender crashed before the message had left. */
+  isDiscarded: boolean;
+}
+
+interface UploadQueue {
+  readonly uploads: Upload[];
+  bytes: number;
+  /** The time needed to transmit everything that was sent during the stream. */
+  streamLoadMs: number;
+}
+
+/**
+ * The upload queues of any number of robots. Each transmits one message at a time, in order.
+ *
+ * @example
+ * ```ts
+ * import { UploadQueues } from "./network.ts";
+ * const queues = new UploadQueues(8);
+ * console.log(queues.add(0, 1000, 0)?.leavesAtMs); // 1
+ * console.log(queues.add(0, 1000, 0)?.leavesAtMs); // 2
+ * ```
+ */
+export class UploadQueues {
+  readonly #mbitPerSec: number;
+  readonly #streamStartMs: number;
+  readonly #streamMs: number;
+  readonly #queues = new Map<number, UploadQueue>();
+
+  /** @param stream The period in which words are published, if the run has a stream. */
+  constructor(mbitPerSec: number, stream = { startMs: 0, durationMs: 0 }) {
+    this.#mbitPerSec = mbitPerSec;
+    this.#streamStartMs = stream.startMs;
+    this.#streamMs = stream.durationMs;
+  }
+
+  /** Queues a message, or returns `undefined` if the robot's queue is full. */
+  add(robot: number, bytes: number, nowMs: number): Upload | undefined {
+    let queue = this.#queues.get(robot);
+    if (queue === undefined)
+      this.#queues.set(robot, (queue = { uploads: [], bytes: 0, streamLoadMs: 0 }));
+    const { uploads, streamLoadMs } = queue;
+    while (uploads.length > 0 && uploads[0]!.leavesAtMs <= nowMs)
+      queue.bytes -= uploads.shift()!.bytes;
+    if (uploads.length === UPLOAD_MESSAGES_MAX || queue.bytes + bytes > UPLOAD_BYTES_MAX)
+      return undefined;
+    const durationMs = transmissionMs(bytes, this.#mbitPerSec);
+    if (nowMs >= this.#streamStartMs && nowMs < this.#streamStartMs + this.#streamMs)
+      queue.streamLoadMs += durationMs;
+    const upload = {
+      bytes,
+      sentAtMs: nowMs,
+      leavesAtMs: (uploads.at(-1)?.leavesAtMs ?? nowMs) + durationMs,
+      saturates: streamLoadMs <= this.#streamMs && queue.streamLoadMs > this.#streamMs,
+      isDiscarded: false,
+    };
+    uploads.push(upload);
+    queue.bytes += bytes;
+    return upload;
+  }
+
+  /** Discards the messages that have not left a robot when it crashes. */
+  discard(robot: number, nowMs: number): void {
+    const queue = this.#queues.get(robot);
+    if (queue === undefined) return;
+    for (const upload of queue.uploads.splice(0)) upload.isDiscarded = upload.leavesAtMs > nowMs;
+    queue.bytes = 0;
+  }
+
+  /** Counts the {@linkcode UploadCounts.backlog} of the robots that are measured. */
+  backlog(nowMs: number, isMeasured: (robot: number) => boolean): number {
+    let count = 0;
+    for (const [robot, { uploads }] of this.#queues) {
+      if (!isMeasured(robot)) continue;
+      for (const { sentAtMs, leavesAtMs } of uploads)
+        if (leavesAtMs > nowMs && leavesAtMs - sentAtMs > BACKLOG_MS_MIN) count += 1;
+    }
+    return count;
+  }
+}
+
+/** Returns the time that an upload needs for a number of bytes, which is 0 without a limit. */
+export function transmissionMs(bytes: number, mbitPerSec = Infinity): number {
+  return (8 * bytes) / (1000 * mbitPerSec);
+}
+
+/**
+ * Returns the latency of a message.
+ *
+ * @param from Zero-based index of the sender, as `to` is of the recipient.
+ * @param robots Number of robots that the run starts with.
+ * @param random Returns a number from 0 to 1. It is called only for a range.
+ */
+export function drawLatencyMs(
+  latency: Latency,
+  from: number,
+  to: number,
+  robots: number,
+  random: () => number,
+): number {
+  if ("minMs" in latency) return latency.minMs + random() * (latency.maxMs - latency.minMs);
+  const { length } = latency.regions;
+  return latency.rowsMs[regionOf(from, robots, length)]![regionOf(to, robots, length)]!;
+}
+
+/** Checks whether a robot's number determines its latencies. */
+export function hasRegions(network: NetworkSettings | undefined): boolean {
+  return network?.latency !== undefined && "regions" in network.latency;
+}
+
+/** Returns the smallest and the largest latency that a message can have. */
+export function latencyRangeOf(latency: Latency = { minMs: 0, maxMs: 0 }): LatencyRange {
+  if ("minMs" in latency) return latency;
+  const all = latency.rowsMs.flat();
+  return { minMs: Math.min(...all), maxMs: Math.max(...all) };
+}
+
+/** Returns the longest time from sending `bytes` to their arrival, if the upload queue is empty. */
+export function hopMsMax(network: NetworkSettings | undefined, bytes: number): number {
+  const queuedBytes = Math.min(bytes, UPLOAD_BYTES_MAX);
+  return latencyRangeOf(network?.latency).maxMs + transmissionMs(queuedBytes, network?.mbitPerSec);
+}
+
+/**
+ * Parses `50ms` or `20ms..80ms`. Returns `undefined` for any other text, which may name a file.
+ *
+ * @throws InvalidValueError if the text has numbers without a unit, or a latency is out of range.
+ */
+export function parseLatencyRange(text: string): LatencyRange | undefined {
+  const parts = text.split("..");
+  if (parts.length > 2 || parts.some((part) => parseDuration(part, "ms") === undefined))
+    return undefined;
+  const boundsMs = parts.map((part) => parseDuration(part));
+  if (boundsMs.includes(undefined))
+    throw new InvalidValueError("each number needs a unit, as in 50ms or 20ms..80ms");
+  const [minMs, maxMs = minMs] = boundsMs as [number, number?];
+  if (minMs > maxMs) throw new InvalidValueError("a range starts with the lower latency");
+  if (maxMs > LATENCY_MS_MAX)
+    throw new InvalidValueError(`a latency must be at most ${durationArgument(LATENCY_MS_MAX)}`);
+  return { minMs, maxMs };
+}
+
+/**
+ * Parses a CSV table of one-way latencies in milliseconds. The header names the regions, after a
+ * first cell that is ignored. Each further line names a region, and has the latencies from there.
+ *
+ * @throws InvalidValueError if the table is malformed. The message names the line.
+ */
+export function parseLatencyMatrix(text: string, file: string): LatencyMatrix {
+  // Trimming also removes a byte order mark.
+  const [header, ...rows] = text
+    .split(/\r\n?|\n/)
+    .map((line, index) => ({ number: index + 1, line: line.replace(/#.*/, "").trim() }))
+    .filter(({ line }) => /[^,\s]/.test(line))
+    .map(({ number, line }) => ({ number, cells: cellsOf(line) }));
+  if (header === undefined) throw new InvalidValueError("it is empty");
+  const refuse = ({ number }: typeof header, problem: string): never => {
+    throw new InvalidValueError(`line ${number}: ${problem}`);
+  };
+  const regions = header.cells.slice(1);
+  if (regions.length === 0)
+    refuse(header, 'expected a header with commas between the regions, such as "from,east,west"');
+  if (regions.length > REGIONS_MAX)
+    refuse(header, `a matrix can have at most ${REGIONS_MAX} regions, got ${regions.length}`);
+  for (const [index, name] of regions.entries()) {
+    if (name === "") refuse(header, `column ${index + 2} has no name`);
+    if (regions.indexOf(name) < index) refuse(header, `the region ${quote(name)} is named twice`);
+  }
+  const rowsMs = new Map<string, number[]>();
+  for (const row of rows) {
+    const [name = "", ...cells] = row.cells;
+    if (cells.length !== regions.length)
+      refuse(row, `expected ${regions.length} values after the region's name, got ${cells.length}`);
+    if (!regions.includes(name))
+      refuse(row, `the header in line ${header.number} does not name the region ${quote(name)}`);
+    if (rowsMs.has(name)) refuse(row, `the region ${quote(name)} has a second row`);
+    const wrong = cells.findIndex((cell) => !NUMBER.test(cell) || Number(cell) > LATENCY_MS_MAX);
+    if (wrong >= 0)
+      refuse(
+        row,
+        `the latency to ${quote(regions[wrong])} must be a number of milliseconds from 0 to ${LATENCY_MS_MAX}, got ${quote(cells[wrong])}`,
+      );
+    rowsMs.set(name, cells.map(Number));
+  }
+  const rowOf = (name: string): number[] =>
+    rowsMs.get(name) ?? refuse(header, `the region ${quote(name)} has no row`);
+  return { file, regions, rowsMs: regions.map(rowOf) };
+}
+
+/** Formats a latency as it is typed on the command line. */
+export function latencyArgument(latency: Latency): string {
+  if ("file" in latency) return latency.file;
+  return [...new Set([latency.minMs, latency.maxMs])].map(durationArgument).join("..");
+}
+
+/** Parses `500kbit`, `20Mbit` or `1Gbit`, the spelling of Linux's `tc`, into Mbit/s. */
+export function parseBandwidth(text: string): number | undefined {
+  const [, amount = "", prefix = ""] = /^(.*?)([kmg]?)bit$/i.exec(text.trim()) ?? [];
+  if (!NUMBER.test(amount)) return undefined;
+  const power = ["", "k", "m", "g"].indexOf(prefix.toLowerCase()) - 2;
+  return Number((Number(amount) * 1000 ** power).toPrecision(15));
+}
+
+/** Formats a bandwidth as it is typed on the command line: `20Mbit`. */
+export function bandwidthArgument(mbitPerSec: number): string {
+  const power = mbitPerSec < 1 ? -1 : mbitPerSec < 1000 ? 0 : 1;
+  return `${Number((mbitPerSec / 1000 ** power).toPrecision(15))}${"kMG"[power + 1]}bit`;
+}
+
+/**
+ * Returns a summary's phrases for the latency and the bandwidth.
+ *
+ * @param defaultLatency The phrase for a run without `--latency`.
+ */
+export function describeNetwork(
+  { latency, mbitPerSec }: NetworkSettings = {},
+  robots: number,
+  defaultLatency = "no added latency",
+): string[] {
+  return [
+    latency ? describeLatency(latency, robots) : defaultLatency,
+    mbitPerSec
+      ? `${bandwidthArgument(mbitPerSec).replace(/.bit/, " $&/s")} upload per robot`
+      : "unlimited bandwidth",
+  ];
+}
+
+/** Describes a latency: `latency 20 to 80 ms`. */
+export function describeLatency(latency: Latency, robots: number): string {
+  const describe = ({ minMs, maxMs }: LatencyRange): string =>
+    `latency ${[...new Set([minMs, maxMs])].map((ms) => formatThousands(ms, 3)).join(" to ")} ms`;
+  if ("minMs" in latency) return describe(latency);
+  const { length } = latency.regions;
+  const rowsMs = latency.rowsMs.slice(0, robots).map((row) => row.slice(0, robots));
+  const part = robots < length ? `the first ${robots} of ` : "";
+  return `${describe(latencyRangeOf({ ...latency, rowsMs }))} in ${part}${pluralize(length, "region")}`;
+}
+
+/** Says how the robots exceeded their bandwidth, or returns `undefined` if they did not. */
+export function describeCongestion(counts: UploadCounts | undefined): string | undefined {
+  const { dropped = 0, backlog = 0, saturated = 0 } = counts ?? {};
+  const symptoms = [
+    saturated > 0 && `the stream outpaced ${pluralize(saturated, "upload")}`,
+    dropped > 0 && `full upload queues dropped ${pluralize(dropped, "message")}`,
+    backlog > 0 && `the queues still held ${pluralize(backlog, "message")} at the end`,
+  ].filter(Boolean);
+  return symptoms.length > 0 ? `the bandwidth was exceeded: ${symptoms.join("; ")}` : undefined;
+}
+
+const NUMBER = /^(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
+
+/** Splits a line at the commas outside quotes. Spreadsheets and R put names in quotes. */
+function cellsOf(line: string): string[] {
+  const cells = [""];
+  let isQuoted = false;
+  for (const character of line) {
+    if (character === '"') isQuoted = !isQuoted;
+    else if (character === "," && !isQuoted) cells.push("");
+    else cells[cells.length - 1] += character;
+  }
+  return cells.map((cell) => cell.trim());
+}
+
+/**
+ * Spreads the robots over the regions in contiguous blocks, whose sizes differ by at most one. Too
+ * few robots use only the first regions, and those that join later go to each region in turn.
+ */
+function regionOf(robot: number, robots: number, regions: number): number {
+  return robot >= robots || robots < regions
+    ? robot % regions
+    : Math.floor((robot * regions) / robots);
+}
