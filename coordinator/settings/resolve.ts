@@ -24,6 +24,7 @@ import {
 import {
   isAntiEntropy,
   lastObservedRound,
+  needsStream,
   PROTOCOL_INBOX_MAX,
   PROTOCOL_NAMES,
   type ProtocolChoice,
@@ -100,6 +101,11 @@ export function resolveSettings(
   } = given;
   const faults = plannedFaults(given);
   const stream = streamOf(given);
+  if (!stream && needsStream(gossip.protocol))
+    throw new UserError(
+      `cannot use ${subject} without --publish-every: it never stops sending, so only a stream of words can end the run; try npx hearsay ${mode === "real" ? "run" : "sim"} --protocol ${protocol} --publish-every 100ms`,
+      2,
+    );
   const { isObserved } = gossip.protocol;
   if (isObserved) checkObservedRun(given, mode, gossip.protocol, faults);
   else if (stream) checkStream(given, mode, { ...gossip, stream, faults });

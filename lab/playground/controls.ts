@@ -19,7 +19,7 @@ const SLIDERS = [
   ["words", ""],
   ["fanout", ""],
   ["k", ""],
-  ["eager", ""],
+  ["graftAfterMs", " ms"],
   ["children", ""],
   ["degree", ""],
   ["rewire", ""],

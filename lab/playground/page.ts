@@ -56,7 +56,7 @@ const PANEL = markup(`<div class="panel">
 ${menu("topology", "Topology", TOPOLOGIES)}
 ${setting("children", "Children per robot")}${setting("degree", "Degree")}${setting("rewire", "Rewiring probability", 0.01)}${setting("links", "Links per new robot")}
 ${menu("protocol", "Protocol", SPREADING_PROTOCOL_NAMES)}
-${setting("k", "Redundant pushes (k)")}${setting("eager", "Eager neighbors")}
+${setting("k", "Redundant pushes (k)")}${setting("graftAfterMs", "Wait before grafting", 50)}
 <label class="slider">Exchange<select id="exchange"><option value="push">push</option><option value="pull">pull</option><option value="push-pull">push-pull</option><option value="all">all three, side by side</option></select></label>
 ${setting("fanout", "Fanout")}
 <label class="slider" for="robots">Robots<output id="robots-shown"></output><input type="range" id="robots" min="0" max="8"></label>

@@ -35,7 +35,7 @@ export const TOPOLOGIES = TOPOLOGY_NAMES as readonly Settings["topology"][];
 const PARAMETER_DEFAULTS = {
   fanout: 1,
   k: 2,
-  eager: 2,
+  graftAfterMs: 500,
   children: 2,
   degree: 4,
   rewire: 0.1,
@@ -103,7 +103,7 @@ export const LIMITS = {
   words: [1, 100],
   fanout: [1, 5],
   k: [1, 10],
-  eager: [0, 10],
+  graftAfterMs: [0, 1000],
   children: [1, 10],
   degree: [3, 12],
   rewire: [0, 1],

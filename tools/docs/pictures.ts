@@ -57,7 +57,7 @@ try {
     },
     {
       file: "topology.png",
-      url: `${playground.href}#topology=small-world&rewire=0.2&protocol=lazy-push&robots=40&seed=1`,
+      url: `${playground.href}#topology=small-world&rewire=0.2&protocol=rumor&k=4&fanout=2&robots=40&seed=1`,
       round: 3,
       height: 1180,
     },

@@ -93,7 +93,7 @@ export const SUMMARIES = {
     ],
   ),
   dyingOut: summaryOf(
-    { protocol: "anti-entropy,flood,rumor,lazy-push", loss: "0,0.2,0.4" },
+    { protocol: "anti-entropy,flood,rumor,plumtree", loss: "0,0.2,0.4" },
     (protocol, loss) => [
       result(
         12 - 2 * protocol + loss,

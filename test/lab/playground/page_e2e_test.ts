@@ -90,7 +90,7 @@ describe("playground", () => {
       "seed=7",
       "topology=line&robots=100&exchange=push",
       "topology=tree&children=3&robots=20&exchange=pull&cut=100-400&kill=r2:50-300",
-      "protocol=lazy-push&eager=1&topology=scale-free&links=3&robots=40&delayMs=0",
+      "protocol=plumtree&graftAfterMs=200&topology=scale-free&links=3&robots=40&delayMs=0",
       "robots=20&loss=90",
       "robots=300&words=2&seed=3&loss=10",
       "robots=20&words=20&exchange=pull&loss=10&cut=100-400",
@@ -121,7 +121,7 @@ describe("playground", () => {
   it("shows only the controls with an effect, and explains an impossible graph and a die-out", async () => {
     const { page, errors } = await open("robots=5");
     const shown = (): Promise<unknown> =>
-      page.evaluate(`[...document.querySelectorAll("#exchange, #fanout, #k, #eager, #degree, #rewire")]
+      page.evaluate(`[...document.querySelectorAll("#exchange, #fanout, #k, #graftAfterMs, #degree, #rewire")]
         .filter((each) => each.checkVisibility()).map((each) => each.id).join()`);
     expect(await shown()).toBe("exchange,fanout");
     await page.selectOption("#protocol", "rumor");

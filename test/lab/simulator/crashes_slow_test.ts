@@ -104,18 +104,6 @@ describe("a graph that crashes have split", () => {
     },
   );
 
-  test("lets lazy push give up on the only neighbor that has announced the word", () => {
-    const faults = plan({ kind: "crash-stop", robots: ["r2"], afterMs: 250 });
-    const run = record({
-      ...FROM_R1,
-      protocol: "lazy-push:eager=0",
-      topology: "line",
-      synchronous: true,
-      faults,
-    });
-    expect(run).toMatchObject({ hasStopped: true, messagesByName: { iwant: 21 } });
-  });
-
   test("still delivers a delayed message from a crashed robot", () => {
     const faults = plan(
       { kind: "delay", from: ["r2"], delayMs: 3000 },

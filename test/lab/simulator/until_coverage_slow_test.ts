@@ -32,7 +32,7 @@ const SETTINGS = {
   groups: { robotsPerProcess: 4 },
   rumor: { protocol: chooseProtocol("rumor", {}) },
   flood: { protocol: chooseProtocol("flood", {}) },
-  "lazy-push": { protocol: chooseProtocol("lazy-push", {}) },
+  plumtree: { protocol: chooseProtocol("plumtree", {}) },
   "a protocol file": { protocol: chooseProtocol(file.name, {}, file) },
 } satisfies Record<string, Partial<RobotScenario>>;
 

@@ -176,24 +176,6 @@ describe("the interface", () => {
   });
 });
 
-test("lazy push repeats a request until it is answered, even by a robot that has lost the word", () => {
-  const start = robotsOf("lazy-push:eager=0");
-  const origin = start(1);
-  const [announcement] = sends(tick(origin));
-  for (const [peer, known] of [
-    [origin, 1],
-    [start(1, []), 0],
-  ] as const) {
-    const robot = start(2, []);
-    runReceive(robot, announcement!, 0);
-    const requests = sends([...tick(robot), ...tick(robot)]);
-    expect(requests.map(({ name }) => name)).toEqual(["iwant", "iwant"]);
-    runReceive(robot, sends(runReceive(peer, requests[1]!, 0))[0]!, 0);
-    tick(robot);
-    expect([robot.isIdle, robot.replica.progress().known]).toEqual([true, known]);
-  }
-});
-
 describe("loading", () => {
   const VALID = `{ promisesConvergence: true, parameters: { n: 1, b: false, s: "" }, start: () => ({}) }`;
 
