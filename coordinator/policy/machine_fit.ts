@@ -14,6 +14,9 @@ import {
   lastObservedRound,
   nextObservedRound,
 } from "../../robots/protocols/choice.ts";
+import { hopMsMax } from "../../lib/gossip/network.ts";
+import { MESSAGES_PER_EXCHANGE } from "../../lib/gossip/measurements.ts";
+import { UPDATE_BYTES_MAX } from "../../robots/secret/secret_replica.ts";
 
 /** Measured private memory of a process with one robot and a small secret. */
 const PROCESS_BYTES = 35e6;
@@ -159,6 +162,9 @@ const TIMEOUT_MS_PER_PROCESS = 2000;
 /** Gossip rounds allowed. On the complete graph, even a million robots need fewer than 30. */
 const TIMEOUT_ROUNDS = 100;
 
+/** Exchanges that may pass without progress on a slow network, as duplicates fill the uploads. */
+const TIMEOUT_EXCHANGES = 10;
+
 /** A robot with d neighbors fails to pick a given one in 10d rounds with a probability of e^-10. */
 const TIMEOUT_ROUNDS_PER_NEIGHBOR = 10;
 
@@ -174,7 +180,7 @@ const TRANSFER_MINUTES_MAX = 24 * 60;
  * so a large secret gets a generous `timeoutMs`, and `idleTimeoutMs` ends a run without progress.
  */
 export function defaultTimeouts(
-  run: GroupLayout & Pick<RunConfig, "gossipMs" | "quietMs" | "protocol">,
+  run: GroupLayout & Pick<RunConfig, "gossipMs" | "quietMs" | "protocol" | "network">,
   secretBytes: number,
   graph?: Graph,
 ): { timeoutMs: number; idleTimeoutMs: number } {
@@ -190,12 +196,28 @@ export function defaultTimeouts(
   const isPushPull =
     isAntiEntropy(run.protocol) && run.protocol.parameters.exchange === "push-pull";
   const rounds = graph ? idleRounds(graph, isPushPull) : TIMEOUT_ROUNDS;
-  const spreadMs = graph ? spreadRoundsMax(graph, { isPushPull }) * run.gossipMs : 0;
+  const exchangeMs = exchangeMsMax(run, secretBytes);
+  const exchangeRounds = Math.max(1, Math.ceil(exchangeMs / run.gossipMs));
+  const spreadMs = graph
+    ? spreadRoundsMax(graph, { isPushPull, exchangeRounds }) * run.gossipMs
+    : 0;
   // A robot that restarts waits for the quiet period again, even if it had already won.
-  const idleTimeoutMs = Math.max(TIMEOUT_MS_MIN, workMs + rounds * run.gossipMs + 2 * run.quietMs);
+  const idleTimeoutMs =
+    Math.max(TIMEOUT_MS_MIN, workMs + rounds * run.gossipMs + 2 * run.quietMs) +
+    TIMEOUT_EXCHANGES * exchangeMs;
   const msPerByte = run.robots / TRANSFER_BYTES_PER_MS + run.gossipMs / TRANSFER_BYTES_PER_ROUND;
   const minutes = Math.min(Math.round((secretBytes * msPerByte) / 60_000), TRANSFER_MINUTES_MAX);
   return { timeoutMs: idleTimeoutMs + spreadMs + minutes * 60_000, idleTimeoutMs };
+}
+
+/** Returns the time for which `--latency` and `--bandwidth` can hold up an exchange of words. */
+export function exchangeMsMax(
+  { network }: Pick<RunConfig, "network">,
+  secretBytes: number,
+): number {
+  return Math.ceil(
+    MESSAGES_PER_EXCHANGE * hopMsMax(network, Math.min(secretBytes, UPDATE_BYTES_MAX)),
+  );
 }
 
 /** Returns the rounds that may pass without progress, as a word waits to cross a particular edge. */

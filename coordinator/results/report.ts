@@ -136,6 +136,7 @@ export class RunReport {
       ],
       command: this.#command(result),
       simulation: simCommandOf(config, this.faults, this.#options.given),
+      network: result.network,
       faults: result.faults,
       metadata: { ...metadata, ...recording.nodeMetadata },
       words: words?.finish((id) => recording.indexOf(id)),

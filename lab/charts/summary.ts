@@ -124,6 +124,8 @@ export interface CombinationSummary {
   readonly statuses: Readonly<Partial<Record<RowStatus, number>> & { failed: number }>;
   /** Number of real runs in which the machine could not keep up. The means include them. */
   readonly runsOverloaded: number;
+  /** With `--bandwidth`, the number of runs that exceeded it. The means include them. */
+  readonly runsCongested?: number;
   /** Mean number of robots that do not crash for good. Absent if every run failed. */
   readonly survivors?: number | undefined;
   readonly costPeriod: CostPeriod;

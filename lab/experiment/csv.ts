@@ -10,6 +10,8 @@ import { type ExperimentSummary, measureNames } from "../charts/summary.ts";
 import { costPeriodOf } from "./combination.ts";
 import type { RowJournal, RunBatch } from "./rows.ts";
 
+const UNLIMITED = { dropped: 0, backlog: 0, saturated: 0 };
+
 /** Returns one line for each run. */
 export function csvText(
   batches: readonly RunBatch[],
@@ -19,6 +21,8 @@ export function csvText(
   const measures = measureNames(summary);
   const ifSecret = (cell: CsvCell): CsvCell[] => (summary.observedNames ? [] : [cell]);
   const ifObserved = (cell: CsvCell): CsvCell[] => (summary.observedNames ? [cell] : []);
+  const hasBandwidth = batches.some(({ combination }) => combination.settings.mbitPerSec);
+  const ifBandwidth = (...cells: CsvCell[]): CsvCell[] => (hasBandwidth ? cells : []);
   const header = [
     ...Object.keys(batches[0]!.combination.cells),
     ...ifSecret("target_coverage"),
@@ -26,6 +30,7 @@ export function csvText(
     "seed",
     "status",
     "overload",
+    ...ifBandwidth("uploads_dropped", "uploads_backlog", "uploads_saturated"),
     ...ifObserved("missing_reports"),
     "survivors",
     ...ifSecret("cost_period"),
@@ -37,13 +42,14 @@ export function csvText(
   const records = batches.flatMap((batch) =>
     journal
       .rowsOf(batch)
-      .map(({ seed, repeatTimeoutMs, ...row }) => [
+      .map(({ seed, repeatTimeoutMs, uploads = UNLIMITED, ...row }) => [
         ...Object.values(batch.combination.cells),
         ...ifSecret(summary.targetCoverage),
         batch.mode,
         seed,
         row.status,
         row.overload,
+        ...ifBandwidth(uploads.dropped, uploads.backlog, uploads.saturated),
         ...ifObserved(row.missingReports),
         row.survivors,
         ...ifSecret(costPeriodOf(batch.combination)),

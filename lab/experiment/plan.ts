@@ -6,7 +6,7 @@
  */
 import { isFaultSetting } from "../../coordinator/settings/faults.ts";
 import { refuseInvalid, resolveSettings } from "../../coordinator/settings/resolve.ts";
-import { formatThousands } from "../../lib/format.ts";
+import { formatThousands, parseDuration } from "../../lib/format.ts";
 import { splitParameters, withoutParameters } from "../../lib/gossip/parameters.ts";
 import { TOPOLOGY_NAMES } from "../../lib/gossip/topology.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -276,7 +276,9 @@ function axesOf(list: List): Axis[] {
   const textOf = (settings: SettingValues): string => formatSetting(name, settings[name]);
   const shapes = new Set(texts.map((text) => text.replaceAll(/=[^:]*/g, "")));
   if (type !== "name|file" || shapes.size > 1) {
-    const numbers = values.map(Number);
+    const numbers = values.map((value) =>
+      type === "latency" ? (parseDuration(String(value)) ?? NaN) : Number(value),
+    );
     return [
       { name: flag.slice(2), column: settingColumn(list), levels: texts, numbers, levelOf: textOf },
     ];

@@ -141,7 +141,13 @@ export class RealRunner implements ExperimentRunner {
     const launch = { run, again: run !== undefined, hosted, dir, hostName: hostname() };
     const options = planRun(settings, { ...launch, logLevel: "info" });
     // The files are read again for each run, but its row is stored under their original contents.
-    const inputs = [options.protocol, options.topology, options.faults, sha256(options.secret)];
+    const inputs = [
+      options.protocol,
+      options.topology,
+      options.network,
+      options.faults,
+      sha256(options.secret),
+    ];
     if (!this.#inputs.has(combination)) this.#inputs.set(combination, inputs);
     if (!isDeepStrictEqual(inputs, this.#inputs.get(combination)))
       throw new UserError("an input file has changed since the experiment started");

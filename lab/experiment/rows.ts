@@ -34,6 +34,7 @@ import { type Combination, endsAtTarget } from "./combination.ts";
 import type { SettingValues } from "../../robots/settings.ts";
 import type { RobotSeries } from "../simulator/series.ts";
 import { COST_NAMES } from "../../lib/gossip/measurements.ts";
+import type { UploadCounts } from "../../lib/gossip/network.ts";
 
 /** The directories whose code can change the values in a row. */
 export const HASHED_DIRECTORIES = ["coordinator", "lab", "lib", "proto", "robots"];
@@ -56,6 +57,8 @@ export interface ExperimentRow {
   readonly notes: readonly string[];
   /** How real robots fell behind the gossip interval, if they did. */
   readonly overload?: string | undefined;
+  /** Present if the bandwidth is limited. */
+  readonly uploads?: UploadCounts | undefined;
   /** The `--timeout` to add to the command that repeats the run. */
   readonly repeatTimeoutMs?: number;
   /** The results directory of a real run. */
@@ -105,7 +108,11 @@ export const TARGET_READINGS = new Map<number, "p50" | "p90" | "p99" | "all">([
 const JOURNAL_HEADER = '{"format":"hearsay-experiment"}\n';
 
 /** Reads the result of a real or simulated run, at the target coverage or the last observation. */
-export function rowOf(
+export function rowOf(...[result, ...rest]: Parameters<typeof measuredRow>): ExperimentRow {
+  return { ...measuredRow(result, ...rest), ...(result.uploads && { uploads: result.uploads }) };
+}
+
+function measuredRow(
   { ending, measurements, diedOut, hasStopped, observation }: GossipResult,
   details: Pick<ExperimentRow, "coverageMs" | "notes"> & { readonly neverFired: readonly string[] },
   combination: Combination,

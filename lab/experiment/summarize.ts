@@ -26,6 +26,8 @@ import {
   type SettingValues,
   type SettingName,
 } from "../../robots/settings.ts";
+import { describeCongestion, latencyArgument } from "../../lib/gossip/network.ts";
+import { latencyOf } from "../simulator/scenario.ts";
 
 /**
  * The most runs that a chart draws as dots or as curves, for one combination and for all of them.
@@ -121,7 +123,7 @@ export function summarize(
     ...subject,
     hasPermanentCrashes,
     measure,
-    settings: describeSettings(batches),
+    settings: [...describeSettings(batches), ...describeDefaultLatency(batches)],
     combinations,
     warnings: describeProblems(batches, allRows, measure, subject),
     theoryNotes: [...theoryNotes],
@@ -164,9 +166,14 @@ function summarizeRows(
     runs: rows.length,
     statuses,
     runsOverloaded: rows.filter(({ overload }) => overload).length,
+    ...(rows.some(({ uploads }) => uploads) && { runsCongested: countCongested(rows) }),
     survivors: survivors.length > 0 ? estimateMean(survivors).mean : undefined,
     estimates,
   };
+}
+
+function countCongested(rows: readonly ExperimentRow[]): number {
+  return rows.filter(({ uploads }) => describeCongestion(uploads)).length;
 }
 
 /** Picks up to `count` items at even ranks, which preserves a distribution's shape and its extremes. */
@@ -210,6 +217,15 @@ function describeSettings(batches: readonly RunBatch[]): string[] {
     if (name === "robots" || name === "words") return pluralize(Number(value), name.slice(0, -1));
     return value === "true" ? name : `${name} ${value}`;
   });
+}
+
+/** States the latency of an experiment without `--latency`, which only simulated robots have. */
+function describeDefaultLatency(batches: readonly RunBatch[]): string[] {
+  const { base } = batches[0]!.combination.simulation.series;
+  if (base.network?.latency !== undefined) return [];
+  const hasRealRuns = batches.some(({ mode }) => mode === "real");
+  const latency = latencyArgument(latencyOf(base));
+  return [`latency ${latency}${hasRealRuns ? " (none added in real runs)" : ""}`];
 }
 
 function describeProblems(
@@ -262,6 +278,8 @@ function describeProblems(
       `No run ended with a value for ${measure}.`,
     overloaded > 0 &&
       `In ${pluralize(overloaded, "real run")}, the robots could not keep up with the gossip interval. For comparable rounds, raise --gossip-interval or add machines.`,
+    countCongested(rows) > 0 &&
+      `In ${pluralize(countCongested(rows), "run")}, the robots exceeded their bandwidth: upload queues overflowed or did not keep up. The means include these runs.`,
     ...notes.slice(0, NOTES_MAX).map((group) => {
       const example = new Set(group).size > 1 ? ", for example" : "";
       return `In ${pluralize(group.length, "run")}${example}: ${group[0]}`;

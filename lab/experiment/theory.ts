@@ -5,9 +5,10 @@
  * @module
  */
 import type { Rule } from "../../lib/faults/plan.ts";
-import type { RobotScenario } from "../simulator/scenario.ts";
+import { latencyOf, type RobotScenario } from "../simulator/scenario.ts";
 import { isAntiEntropy } from "../../robots/protocols/choice.ts";
 import type { AntiEntropyParameters } from "../../robots/protocols/anti_entropy.ts";
+import { latencyRangeOf } from "../../lib/gossip/network.ts";
 
 export interface Prediction {
   readonly values: {
@@ -21,7 +22,7 @@ export interface Prediction {
 
 /** Says for which options {@linkcode predict} returns something. */
 export const THEORY_SCOPE =
-  "A theoretical curve is drawn only for --words 1 and at least 100 robots on the complete graph. Anti-entropy also needs --synchronous, full coverage and no faults but loss. Rumor mongering has a curve for its residue if there are no faults.";
+  "A theoretical curve is drawn only for --words 1 and at least 100 robots on the complete graph, without --bandwidth. Anti-entropy also needs --synchronous, a constant latency below a third of the interval, full coverage and no faults but loss. Rumor mongering has a curve for its residue if there are no faults.";
 
 /** The models replace random counts with their expectations, which is inaccurate for fewer robots. */
 const ROBOTS_MIN = 100;
@@ -48,6 +49,7 @@ export function predict(
 ): Prediction | undefined {
   const { robots, words, copies, topology, protocol, plan } = scenario;
   if (words > 1 || topology !== undefined || robots < ROBOTS_MIN) return undefined;
+  if (scenario.network?.mbitPerSec !== undefined) return undefined;
   if (isAntiEntropy(protocol))
     return targetCoverage === 1 && isRoundModel(scenario)
       ? predictSpread(scenario, protocol.parameters)
@@ -62,10 +64,12 @@ export function predict(
 
 function isRoundModel(scenario: RobotScenario): boolean {
   const { plan, robotsPerProcess = 1 } = scenario;
+  const { minMs, maxMs } = latencyRangeOf(latencyOf(scenario));
   return (
     scenario.synchronous &&
+    minMs === maxMs &&
     robotsPerProcess === 1 &&
-    scenario.gossipMs > EXCHANGE_MESSAGES * scenario.latencyMs &&
+    scenario.gossipMs > EXCHANGE_MESSAGES * maxMs &&
     plan.rules.every(isUniformLoss) &&
     (scenario.faultsMs === 0 || scenario.heal === false)
   );

@@ -38,6 +38,8 @@ import { messageId } from "../../lib/ids.ts";
  */
 const MESSAGES_PER_GENERATION = 1 << 22;
 
+const NOT_IN_FLIGHT = -1;
+
 /** Context for the fault injector, reused across messages to avoid allocation. */
 type MutableContext = { -readonly [K in keyof MessageContext]: MessageContext[K] };
 
@@ -59,14 +61,15 @@ export class Medium {
   readonly #latencies: KeyedRandom;
   readonly #latency: Latency;
   readonly #isLatencyRandom: boolean;
-  readonly #queues: UploadQueues | undefined;
-  /** With limited bandwidth, the upload of each message in flight, by slot. */
-  readonly #uploads: Upload[] = [];
+  /** With limited bandwidth, the queues. They hold the slots of each message's copies. */
+  readonly #queues: UploadQueues<number[]> | undefined;
+  /** With limited bandwidth, the arrival time of the message in each slot. */
+  readonly #arrivalsUs: number[] = [];
   readonly #context: MutableContext;
   #faulty: boolean;
   #message: SecretMessage | undefined;
   /** The upload of the message that is being sent. */
-  #upload: Upload | undefined;
+  #upload: Upload<number[]> | undefined;
   #messages = 0;
   #payloads = 0;
   #bytes = 0;
@@ -80,7 +83,10 @@ export class Medium {
     this.#latency = latencyOf(scenario);
     this.#isLatencyRandom = "minMs" in this.#latency && this.#latency.minMs < this.#latency.maxMs;
     const { mbitPerSec } = scenario.network ?? {};
-    this.#queues = mbitPerSec === undefined ? undefined : new UploadQueues(mbitPerSec);
+    this.#queues =
+      mbitPerSec === undefined
+        ? undefined
+        : new UploadQueues(mbitPerSec, scenario.stream, scenario.words);
     this.#faulty = !injector.idle;
     this.#context = {
       from: "",
@@ -127,18 +133,23 @@ export class Medium {
 
   /** Empties the upload queue of a robot that has crashed. */
   discardUploads(robot: number, nowUs: number): void {
-    this.#queues?.discard(robot, nowUs / 1000);
+    const { steps, population } = this.#options;
+    for (const { message: slots } of this.#queues?.discard(robot, nowUs / 1000) ?? []) {
+      for (const slot of slots) {
+        const id = this.inFlight.messageId(slot, population.ids[robot]!);
+        steps.unsent(robot, this.inFlight.to(slot), id, SENDER_CRASHED);
+        this.inFlight.drop(slot);
+        this.#arrivalsUs[slot] = NOT_IN_FLIGHT;
+      }
+    }
   }
 
-  /** Checks that a message that is due has left its sender. If it has not, frees its slot. */
-  confirmArrival(slot: number): boolean {
-    if (this.#queues === undefined || !this.#uploads[slot]!.isDiscarded) return true;
-    const { steps, population } = this.#options;
-    const from = this.inFlight.from(slot);
-    const id = this.inFlight.messageId(slot, population.ids[from]!);
-    steps.unsent(from, this.inFlight.to(slot), id, SENDER_CRASHED);
-    this.inFlight.drop(slot);
-    return false;
+  /** Checks that an arrival is due. The wheel keeps the event of a message that was discarded. */
+  confirmArrival(slot: number, nowUs: number): boolean {
+    if (this.#queues === undefined) return true;
+    if (this.#arrivalsUs[slot] !== nowUs) return false;
+    this.#arrivalsUs[slot] = NOT_IN_FLIGHT;
+    return true;
   }
 
   /** Stops injecting faults. Messages already in flight are unaffected. */
@@ -163,7 +174,7 @@ export class Medium {
     sample.countSend(bytes, hasWords);
     steps.sent(from, to, message, bytes);
     if (this.#queues !== undefined) {
-      this.#upload = this.#queues.add(from, bytes, nowUs / 1000);
+      this.#upload = this.#queues.add(from, [], bytes, nowUs / 1000);
       sample.countUpload(this.#upload);
       if (this.#upload === undefined)
         return steps.unsent(from, to, messageId(message), UPLOAD_FULL);
@@ -238,9 +249,10 @@ export class Medium {
     if (delayMs > 0) this.#delayedUntilUs = Math.max(this.#delayedUntilUs, atUs);
     const bytes = corrupted ?? (wire ? encodeMessage(message, this.codec) : undefined);
     const slot = this.inFlight.put(from, receiver, message, bytes);
-    if (upload !== undefined) this.#uploads[slot] = upload;
-    if (link === undefined) wheel.schedule(atUs, EVENT.arrive, slot, 0);
-    else link.send(slot, from, receiver, bytes!.length, atUs);
+    if (upload !== undefined) this.#arrivalsUs[slot] = atUs;
+    if (link !== undefined) return link.send(slot, from, receiver, bytes!.length, atUs);
+    upload?.message.push(slot);
+    wheel.schedule(atUs, EVENT.arrive, slot, 0);
   }
 }
 

@@ -299,7 +299,7 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
         if (this.#isCurrent(subject, detail)) this.#tick(subject, this.#ticks[subject]!, 0);
         return;
       case EVENT.arrive:
-        if (this.medium.confirmArrival(subject)) this.#delivery.arrive(subject, nowUs);
+        if (this.medium.confirmArrival(subject, nowUs)) this.#delivery.arrive(subject, nowUs);
         return;
       case EVENT.hop:
         if (this.#options.link!.advance(subject, nowUs)) this.#delivery.arrive(subject, nowUs);

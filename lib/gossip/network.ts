@@ -10,6 +10,7 @@
  */
 import { InvalidValueError } from "../errors.ts";
 import { durationArgument, formatThousands, parseDuration, pluralize, quote } from "../format.ts";
+import type { WordStream } from "./deliveries.ts";
 
 /** The largest one-way latency. A simulation has time for only about 70 such hops. */
 export const LATENCY_MS_MAX = 60_000;
@@ -17,7 +18,7 @@ export const LATENCY_MS_MAX = 60_000;
 /** The limits of `--bandwidth` in Mbit/s: 100 bit/s and 1 Tbit/s. */
 export const BANDWIDTH_RANGE = [0.0001, 1_000_000] as const;
 
-/** Every cloud has fewer regions. A matrix is part of the configuration that real robots poll. */
+/** Every cloud has fewer regions. A matrix is stored in the configuration and in replay files. */
 export const REGIONS_MAX = 64;
 
 /** The capacity of an upload queue in messages, which is Linux's default `txqueuelen`. */
@@ -72,19 +73,18 @@ export interface UploadCounts {
 }
 
 /** A message in an upload queue. */
-export interface Upload {
+export interface Upload<Message = unknown> {
+  readonly message: Message;
   readonly bytes: number;
   readonly sentAtMs: number;
   /** The time at which its last byte has been transmitted. */
   readonly leavesAtMs: number;
   /** Whether this is the message with which its sender became {@linkcode UploadCounts.saturated}. */
   readonly saturates: boolean;
-  /** Whether the sender crashed before the message had left. */
-  isDiscarded: boolean;
 }
 
-interface UploadQueue {
-  readonly uploads: Upload[];
+interface UploadQueue<Message> {
+  readonly uploads: Upload<Message>[];
   bytes: number;
   /** The time needed to transmit everything that was sent during the stream. */
   streamLoadMs: number;
@@ -96,26 +96,26 @@ interface UploadQueue {
  * @example
  * ```ts
  * import { UploadQueues } from "./network.ts";
- * const queues = new UploadQueues(8);
- * console.log(queues.add(0, 1000, 0)?.leavesAtMs); // 1
- * console.log(queues.add(0, 1000, 0)?.leavesAtMs); // 2
+ * const queues = new UploadQueues<string>(8);
+ * console.log(queues.add(0, "first", 1000, 0)?.leavesAtMs); // 1
+ * console.log(queues.add(0, "second", 1000, 0)?.leavesAtMs); // 2
  * ```
  */
-export class UploadQueues {
+export class UploadQueues<Message> {
   readonly #mbitPerSec: number;
   readonly #streamStartMs: number;
   readonly #streamMs: number;
-  readonly #queues = new Map<number, UploadQueue>();
+  readonly #queues = new Map<number, UploadQueue<Message>>();
 
-  /** @param stream The period in which words are published, if the run has a stream. */
-  constructor(mbitPerSec: number, stream = { startMs: 0, durationMs: 0 }) {
+  /** Times are in milliseconds since time zero. */
+  constructor(mbitPerSec: number, stream?: WordStream, wordCount = 0) {
     this.#mbitPerSec = mbitPerSec;
-    this.#streamStartMs = stream.startMs;
-    this.#streamMs = stream.durationMs;
+    this.#streamStartMs = stream?.warmUpMs ?? 0;
+    this.#streamMs = (stream?.everyMs ?? 0) * wordCount;
   }
 
   /** Queues a message, or returns `undefined` if the robot's queue is full. */
-  add(robot: number, bytes: number, nowMs: number): Upload | undefined {
+  add(robot: number, message: Message, bytes: number, nowMs: number): Upload<Message> | undefined {
     let queue = this.#queues.get(robot);
     if (queue === undefined)
       this.#queues.set(robot, (queue = { uploads: [], bytes: 0, streamLoadMs: 0 }));
@@ -128,23 +128,23 @@ export class UploadQueues {
     if (nowMs >= this.#streamStartMs && nowMs < this.#streamStartMs + this.#streamMs)
       queue.streamLoadMs += durationMs;
     const upload = {
+      message,
       bytes,
       sentAtMs: nowMs,
       leavesAtMs: (uploads.at(-1)?.leavesAtMs ?? nowMs) + durationMs,
       saturates: streamLoadMs <= this.#streamMs && queue.streamLoadMs > this.#streamMs,
-      isDiscarded: false,
     };
     uploads.push(upload);
     queue.bytes += bytes;
     return upload;
   }
 
-  /** Discards the messages that have not left a robot when it crashes. */
-  discard(robot: number, nowMs: number): void {
+  /** Empties the queue of a robot that crashes, and returns the messages that had not left. */
+  discard(robot: number, nowMs: number): Upload<Message>[] {
     const queue = this.#queues.get(robot);
-    if (queue === undefined) return;
-    for (const upload of queue.uploads.splice(0)) upload.isDiscarded = upload.leavesAtMs > nowMs;
+    if (queue === undefined) return [];
     queue.bytes = 0;
+    return queue.uploads.splice(0).filter(({ leavesAtMs }) => leavesAtMs > nowMs);
   }
 
   /** Counts the {@linkcode UploadCounts.backlog} of the robots that are measured. */
@@ -193,6 +193,12 @@ export function latencyRangeOf(latency: Latency = { minMs: 0, maxMs: 0 }): Laten
   if ("minMs" in latency) return latency;
   const all = latency.rowsMs.flat();
   return { minMs: Math.min(...all), maxMs: Math.max(...all) };
+}
+
+/** Returns the mean latency between two random robots, if the regions are equally large. */
+export function meanLatencyMs(latency: Latency): number {
+  const all = "minMs" in latency ? [latency.minMs, latency.maxMs] : latency.rowsMs.flat();
+  return all.reduce((sum, ms) => sum + ms) / all.length;
 }
 
 /** Returns the longest time from sending `bytes` to their arrival, if the upload queue is empty. */

@@ -15,13 +15,14 @@ import {
   rangeName,
   ROBOTS_PER_PROCESS_MAX,
 } from "../../lib/robot_list.ts";
+import { hasRegions } from "../../lib/gossip/network.ts";
 
 /** The settings that determine the groups. Every process derives the same groups from them. */
 export type GroupLayout = Pick<RunConfig, "robots" | "robotsPerProcess">;
 
 /** The settings that determine when each robot ticks. */
 type TickLayout = GroupLayout &
-  Pick<RunConfig, "gossipMs" | "seed" | "protocol" | "topology" | "sources">;
+  Pick<RunConfig, "gossipMs" | "seed" | "protocol" | "topology" | "network" | "sources">;
 
 /** The longest time that a tick or message is shifted, so that it can share a stream entry. */
 const BATCH_MS_MAX = 10;
@@ -120,9 +121,14 @@ export function batchMs(run: TickLayout): number {
   return Math.min(Math.ceil(run.robots / ROBOTS_PER_BATCH_MS), BATCH_MS_MAX);
 }
 
-/** Checks that a robot's number has no meaning to the protocol, the graph or the sources. */
-function isSymmetric({ protocol, topology, sources }: TickLayout): boolean {
-  return isAntiEntropy(protocol) && topology === undefined && !namedSources(sources);
+/** Checks that a robot's number has no meaning to the protocol, the graph, the regions or the sources. */
+function isSymmetric({ protocol, topology, network, sources }: TickLayout): boolean {
+  return (
+    isAntiEntropy(protocol) &&
+    topology === undefined &&
+    !hasRegions(network) &&
+    !namedSources(sources)
+  );
 }
 
 function randomPhasesMs({ seed, gossipMs }: TickLayout, group: RobotId): number[] {

@@ -36,6 +36,7 @@ const RESULT: RunResult = {
   faults: [],
   protocol: "anti-entropy",
   topology: "complete",
+  network: "no added latency, unlimited bandwidth",
   diedOut: null,
   hasStopped: false,
   run: "demo",
