@@ -6,6 +6,7 @@
  */
 import type { Bitset } from "../../robots/secret/bitset.ts";
 import type { IndexedValue } from "../../robots/secret/write_once_map.ts";
+import type { WordStream } from "../../lib/gossip/deliveries.ts";
 import type { Graph } from "../../lib/gossip/topology.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import type { GossipMessage } from "../../robots/engine/message.ts";
@@ -19,6 +20,9 @@ export interface GroundTruth {
   readonly robots: number;
   readonly words: readonly Uint8Array[];
   readonly protocol: ProtocolChoice;
+  /** In a stream: the words that each robot is going to publish, by its index. */
+  readonly withheld?: ReadonlyMap<number, readonly number[]>;
+  readonly stream?: WordStream;
   /** Absent for the complete graph. */
   readonly graph?: Graph | undefined;
   /** The robots that crash for good, as in `PermanentCrashes`. @default none */
@@ -73,7 +77,7 @@ export interface Checker {
   readonly violations: readonly Violation[];
   /**
    * Called when a robot starts or restarts. At this point, `robot.known` contains only the words
-   * initially assigned to the robot (its share).
+   * initially assigned to the robot (its share), or in a stream, those that it has published.
    */
   generationStarted?(robot: RobotView, atMs: number): void;
   /**
@@ -86,7 +90,7 @@ export interface Checker {
   ticked?(robot: RobotView, atMs: number): void;
   /**
    * Called just before a robot handles a message. If the robot replies, the `sent` hook runs after
-   * this hook.
+   * this hook. A word that the robot publishes is a message for which `isPublication` holds.
    */
   receiving?(robot: RobotView, message: SecretMessage, atMs: number): void;
   /** Called after a robot has handled a message. */

@@ -67,13 +67,13 @@ export class Convergence extends Findings implements Checker {
 
   #describe(problems: readonly string[]): string {
     if (this.#isAntiEntropy)
-      return `every robot must be running, know every word and be done when the run ends: ${formatList(problems)}`;
+      return `every robot must be running${this.#truth.stream ? " and know every word" : ", know every word and be done"} when the run ends: ${formatList(problems)}`;
     // A broken protocol fails in most seeds of a sweep, so each of them gets only a short line.
     const count = pluralize(problems.length, "robot");
     const only = problems.length === 1 ? problems[0] : undefined;
     if (this.#hasDiedOut)
       return `gossip died out: ${only ?? `${count} lack words${this.#maySplit ? " that a neighbor has" : ""}`}`;
-    return `gossip was still active at the deadline: ${only ?? `${count} are not done`}; if the protocol is only slow, increase --deadline`;
+    return `gossip was still active at the deadline: ${only ?? `${count} ${this.#truth.stream ? "lack words" : "are not done"}`}; if the protocol is only slow, increase --deadline`;
   }
 
   #checkRobot(index: number, views: readonly (RobotView | undefined)[]): string | undefined {
@@ -82,8 +82,8 @@ export class Convergence extends Findings implements Checker {
     const missingCount = this.#words - robot.known.count;
     if (missingCount > 0 && this.#isCutOff(robot, views)) return undefined;
     if (missingCount > 0) return `lacks ${missingCount} of ${pluralize(this.#words, "word")}`;
-    // A run that dies out ends without waiting for the quiet period.
-    return this.#done[index] || this.#hasDiedOut ? undefined : "is not done";
+    // A run that dies out ends without waiting for the quiet period, and a stream has none.
+    return this.#done[index] || this.#hasDiedOut || this.#truth.stream ? undefined : "is not done";
   }
 
   get #maySplit(): boolean {

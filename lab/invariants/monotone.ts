@@ -1,10 +1,12 @@
 /**
  * Checks that a robot never loses words except by restarting. A robot starts with its share of the
- * secret and gains exactly the words in the updates it receives.
+ * secret and gains exactly the words in the updates it receives. In a stream, its share grows with
+ * each word that it publishes.
  *
  * @module
  */
 import { Bitset } from "../../robots/secret/bitset.ts";
+import { isPublication } from "../../robots/engine/message.ts";
 import type { IndexedValue } from "../../robots/secret/write_once_map.ts";
 import type { Checker, RobotView, SecretMessage, GroundTruth } from "./checker.ts";
 import { Findings, indexesOf, formatWords } from "./findings.ts";
@@ -76,9 +78,14 @@ export class Monotone extends Findings implements Checker {
     this.#update = message.update;
   }
 
-  received(robot: RobotView, _message: SecretMessage, atMs: number): void {
+  received(robot: RobotView, message: SecretMessage, atMs: number): void {
     this.#check(robot, atMs);
     this.#update = undefined;
+    if (!isPublication(message)) return;
+    const share = this.#shares[robot.index];
+    const grown = (share instanceof Bitset ? share : this.#empty).clone();
+    for (const { index } of message.update!) grown.add(index);
+    this.#shares[robot.index] = grown;
   }
 
   sent(robot: RobotView, _to: number, _message: SecretMessage, atMs: number): void {

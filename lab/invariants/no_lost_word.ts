@@ -1,6 +1,6 @@
 /**
  * Checks that no word of the secret is ever lost. Each word must exist in the memory of a running
- * robot or in a robot's persisted share of the secret.
+ * robot or in a robot's persisted share of the secret, which it may not have published yet.
  *
  * @module
  */
@@ -30,7 +30,7 @@ export class NoLostWord extends Findings implements Checker {
    */
   #unseenRobotCount: number;
 
-  constructor({ robots, words, crashes }: GroundTruth) {
+  constructor({ robots, words, crashes, withheld = new Map() }: GroundTruth) {
     super("no_lost_word");
     this.#words = words.length;
     this.#flags = new Uint8Array(robots * words.length);
@@ -40,6 +40,7 @@ export class NoLostWord extends Findings implements Checker {
     for (let robot = 0; robot < robots; robot++)
       if (crashes?.survives(robot) === false) this.#shareSeen[robot] = 1;
     this.#unseenRobotCount = crashes?.survivors ?? robots;
+    for (const [robot, share] of withheld) for (const word of share) this.#hold(robot, word, SHARE);
   }
 
   generationStarted({ index, known }: RobotView, atMs: number): void {

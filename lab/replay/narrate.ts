@@ -49,6 +49,8 @@ function describeStep(step: SimulationStep, plan: FaultPlan): string {
       return `${formatRoute(step)} is altered (${step.count}): ${formatRule(step.rule, plan)}`;
     case "received":
       return `${robotName(step.robot)} receives ${formatLabel(step)} from ${robotName(step.peer)}`;
+    case "published":
+      return `${robotName(step.robot)} publishes word ${step.word}`;
     case "learned":
       return `${robotName(step.robot)} now knows ${formatIndexes(step.knows ?? [])}`;
     case "refused":

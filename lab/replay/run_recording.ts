@@ -36,7 +36,7 @@ export class RunRecording {
   readonly #conditions: Condition[];
   readonly #known: (readonly number[])[];
   readonly #generations: number[] = [];
-  /** The latest message that was received. A `learned` step directly follows its `received` step. */
+  /** The message that a `learned` step refers to, or an empty string after a publication. */
   #receivedId = "";
   #ticks = 0;
   #events = 0;
@@ -78,6 +78,9 @@ export class RunRecording {
       case "generation-ended":
         this.#known[step.robot] = [];
         this.#change(atUs, step.robot, "down");
+        break;
+      case "published":
+        this.#receivedId = "";
         break;
       case "learned":
         this.#learn(atUs, step.robot, step.knows, this.#receivedId);

@@ -125,6 +125,16 @@ export const robotScenario = z
       protocol,
       topology: topology.exactOptional(),
       network: network.optional(),
+      stream: z
+        .strictObject(
+          {
+            everyMs: integer(...SETTINGS.publishEveryMs.range),
+            warmUpMs: integer(...SETTINGS.warmUpMs.range),
+            coolDownMs: integer(...SETTINGS.coolDownMs.range),
+          },
+          "an object",
+        )
+        .exactOptional(),
       transfer: z
         .strictObject({
           chunkBytes: integer(16, CHUNK_BYTES_MAX),
@@ -141,6 +151,10 @@ export const robotScenario = z
     },
     "an object",
   )
+  .refine(({ stream, protocol }) => !(stream && protocol.isObserved), {
+    path: ["stream"],
+    error: "absent if the protocol has an observer",
+  })
   .refine(({ copies, robots }) => copies <= robots, {
     path: ["copies"],
     error: "at most the number of robots",

@@ -24,12 +24,8 @@ import {
   type Shrinker,
   SHRINK_ATTEMPTS_MAX,
 } from "../../lib/simulation/shrink.ts";
-import {
-  hasWinner,
-  isAntiEntropy,
-  lastObservedRound,
-  withParameters,
-} from "../../robots/protocols/choice.ts";
+import { isAntiEntropy, lastObservedRound, withParameters } from "../../robots/protocols/choice.ts";
+import { SETTINGS } from "../../robots/settings.ts";
 import type { AntiEntropyParameters } from "../../robots/protocols/anti_entropy.ts";
 
 /**
@@ -80,7 +76,8 @@ function wordingOf({ violation }: FailingScenario<RobotScenario>): string {
  * that timed out, because even correct code fails to converge if it is given too little time. The
  * same holds for a run that died out, whose replay must give a repaired protocol time to pass.
  */
-function endedEarly({ scenario, outcome }: FailingScenario<RobotScenario>): boolean {
+function endedEarly({ scenario, outcome, violation }: FailingScenario<RobotScenario>): boolean {
+  if (scenario.stream) return violation.checker !== CONVERGENCE;
   if (outcome.result?.diedOut) return false;
   const { faultsMs, gossipMs, convergenceRoundsMax } = scenario;
   return outcome.virtualMs < faultsMs + gossipMs * Math.max(1, convergenceRoundsMax);
@@ -107,7 +104,7 @@ class RobotTrials {
   }
 
   all(): Trials<RobotScenario> {
-    return hasWinner(this.#best) ? this.#shrinkSpread() : this.#shrinkObserved();
+    return this.#best.protocol.isObserved ? this.#shrinkObserved() : this.#shrinkSpread();
   }
 
   *#shrinkSpread(): Trials<RobotScenario> {
@@ -121,6 +118,7 @@ class RobotTrials {
     // Then keep the seed fixed and apply the finer reductions.
     yield* this.#untilStable(() => [this.#dropRules(EXTRA_SEEDS), this.#shrinkWorld(EXTRA_SEEDS)]);
     yield* this.#untilStable(() => [
+      this.#shortenStream(),
       this.#endEarlier(),
       this.#dropRules(0),
       this.#shrinkWorld(0),
@@ -218,8 +216,20 @@ class RobotTrials {
     }
   }
 
+  /** The deadline for convergence does not depend on these times, so they can always shrink. */
+  *#shortenStream(): Trials<RobotScenario> {
+    for (const name of ["coolDownMs", "warmUpMs"] as const) {
+      const { stream } = this.#best;
+      if (stream === undefined) return;
+      const times = smallerNumbers(stream[name], SETTINGS[name].range[0]);
+      yield* firstThatFails(
+        times.map((to) => ({ ...this.#best, stream: { ...stream, [name]: to } })),
+      );
+    }
+  }
+
   *#endEarlier(): Trials<RobotScenario> {
-    if (this.#mayEndEarly) {
+    if (this.#mayEndEarly && !this.#best.stream) {
       const { faultsMs, gossipMs, convergenceRoundsMax } = this.#best;
       const endMs = Math.ceil(this.#failing().violation.atMs) + 1;
       const rounds = Math.ceil(Math.max(0, endMs - faultsMs) / gossipMs);
@@ -267,7 +277,10 @@ class RobotTrials {
     // Gossip cannot die out before every robot has run, so skipping ticks only postpones the end.
     if (this.#failing().outcome.result?.diedOut) return;
     const { robots, faultsMs, gossipMs, convergenceRoundsMax, skippedTicks = [] } = this.#best;
-    const endMs = faultsMs + (this.#mayEndEarly ? convergenceRoundsMax * gossipMs : 0);
+    const lastMs = this.#best.stream
+      ? this.#failing().violation.atMs
+      : faultsMs + convergenceRoundsMax * gossipMs;
+    const endMs = this.#mayEndEarly ? lastMs : faultsMs;
     const perRobot = Math.ceil(endMs / gossipMs);
     if (robots * perRobot > TICKS_MAX) return;
     const all = Array.from({ length: robots * perRobot }, (_, i) => ({

@@ -26,7 +26,7 @@ export const EVENT = {
   die: 8,
   /** The fault phase ends, and all faults are lifted. */
   heal: 9,
-  /** The convergence deadline expires. */
+  /** The convergence deadline expires, or the cool-down of a stream. */
   end: 10,
   /** A robot takes the next step in publishing its result. Arguments: robot index, generation. */
   publish: 11,
@@ -51,6 +51,8 @@ export const EVENT = {
   checkComponents: 20,
   /** The protocol's observer measures a round. */
   observe: 21,
+  /** A word of a stream is due. Argument: its index. */
+  wordDue: 22,
 } as const;
 
 /**

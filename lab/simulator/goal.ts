@@ -1,11 +1,11 @@
 /**
- * The contract between the event loop and the rules that end a run. There are two sets of rules:
- * secret_goal.ts waits for a winner, and observer_goal.ts measures the run until its end.
+ * The contract between the event loop and the rules that end a run. secret_goal.ts waits for a
+ * winner, and observer_goal.ts and stream_goal.ts measure the run until its end.
  *
  * @module
  */
 import type { GossipTimeline, TimelineSample } from "../../lib/gossip/measurements.ts";
-import type { GossipResult } from "../../lib/gossip/result.ts";
+import type { GossipResult, GossipTotals } from "../../lib/gossip/result.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
 import type { ProtocolModule } from "../../robots/protocols/choice.ts";
@@ -49,17 +49,23 @@ export interface WorldState {
   readonly timeline: GossipTimeline;
   /** Returns the sample of the timeline that covers the current time. */
   sample(): TimelineSample;
+  /** Returns the messages of all robots so far. */
+  counts(): SimulatedMessageCounts;
+  /** Lets a robot publish the words that are due, unless it is down or paused. */
+  publishDue(robot: number): void;
 }
+
+/** The part of a run's result that does not depend on its goal. */
+export type SimulatedMessageCounts = Omit<GossipTotals, "measurements" | "diedOut" | "hasStopped">;
 
 /** The part of a run's outcome that depends on its goal. */
 export interface GoalOutcome extends Pick<
   SimulationOutcome,
   "rounds" | "recoveryMs" | "coverageMs" | "isStillActive"
 > {
-  readonly result: Pick<
-    GossipResult,
-    "ending" | "measurements" | "diedOut" | "hasStopped" | "observation"
-  >;
+  /** It includes the counts if the goal has stopped counting before the end. */
+  readonly result: Omit<GossipResult, "violations" | keyof SimulatedMessageCounts> &
+    Partial<SimulatedMessageCounts>;
 }
 
 /** Follows a run, and says when it is over. The optional methods tell it what has happened. */
@@ -80,6 +86,8 @@ export interface RunGoal {
   onGossip?(): void;
   /** All robots are idle, and no message is in flight. */
   onGossipStopped?(): void;
+  /** A message has brought a robot a word that it lacked. */
+  onLearned?(robot: number, word: number): void;
   onConverged?(robot: number): void;
   onDone?(robot: number): void;
   onHeal?(): void;

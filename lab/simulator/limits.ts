@@ -3,9 +3,10 @@
  *
  * @module
  */
+import { DELIVERY_BYTES, streamEndMs } from "../../lib/gossip/deliveries.ts";
 import { inFlightBytesMax } from "./protocol_activity.ts";
 import { type RobotScenario, storedEdgesMax } from "./scenario.ts";
-import { hasWinner, isAntiEntropy, lastObservedRound } from "../../robots/protocols/choice.ts";
+import { isAntiEntropy, lastObservedRound } from "../../robots/protocols/choice.ts";
 
 /** Estimated bytes per simulated robot, excluding its words of the secret. */
 const ROBOT_BYTES = 1200;
@@ -24,12 +25,13 @@ const EDGE_BYTES = 50;
 
 /** Estimates the peak memory use of a simulation, in bytes. */
 export function bytesNeeded(scenario: RobotScenario): number {
-  const { robots, words, wordBytes = 0, protocol } = scenario;
+  const { robots, words, wordBytes = 0, protocol, stream } = scenario;
   // A robot that is done keeps its own copy of the secret, which matters only for large words.
-  const robotBytes = robots * (ROBOT_BYTES + words * Math.max(WORD_BYTES, wordBytes));
+  const copyBytes = stream ? WORD_BYTES + DELIVERY_BYTES : Math.max(WORD_BYTES, wordBytes);
+  const robotBytes = robots * (ROBOT_BYTES + words * copyBytes);
   const graphBytes = EDGE_BYTES * storedEdgesMax(scenario);
   // Many observed robots share one engine, and only a storm would fill the room for messages.
-  if (!hasWinner(scenario))
+  if (protocol.isObserved)
     return Math.max(robots * PROTOCOL_BYTES, inFlightBytesMax(scenario)) + graphBytes;
   const protocolBytes = isAntiEntropy(protocol)
     ? scenario.network
@@ -39,10 +41,11 @@ export function bytesNeeded(scenario: RobotScenario): number {
   return robotBytes + protocolBytes + graphBytes;
 }
 
-/** Returns the latest virtual time at which a scenario can end, in milliseconds. */
+/** Returns the latest virtual time at which a scenario, or a stream's measurement, can end, in milliseconds. */
 export function endMsMax(scenario: RobotScenario): number {
-  const { faultsMs, gossipMs, convergenceRoundsMax, heal, protocol } = scenario;
+  const { faultsMs, gossipMs, convergenceRoundsMax, heal, protocol, stream } = scenario;
   // The ticks of the round after the last are scheduled too.
-  if (!hasWinner(scenario)) return gossipMs * (lastObservedRound(protocol) + 1);
+  if (stream) return streamEndMs(stream, scenario.words) + gossipMs;
+  if (protocol.isObserved) return gossipMs * (lastObservedRound(protocol) + 1);
   return heal === false ? faultsMs : faultsMs + gossipMs * convergenceRoundsMax;
 }

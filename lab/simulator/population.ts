@@ -9,8 +9,9 @@ import { type RobotId, robotName } from "../../lib/ids.ts";
 import { hash32 } from "../../lib/random.ts";
 import { buildGraph, type Graph } from "../../lib/gossip/topology.ts";
 import { AntiEntropy } from "../../robots/protocols/anti_entropy.ts";
+import { publishAtMs, type WordStream } from "../../lib/gossip/deliveries.ts";
 import type { DieOut } from "../../lib/gossip/measurements.ts";
-import { hasWinner, limitingGraph, type ProtocolModule } from "../../robots/protocols/choice.ts";
+import { limitingGraph, type ProtocolModule } from "../../robots/protocols/choice.ts";
 import { Roster } from "../../robots/engine/roster.ts";
 import { PermanentCrashes, type SurvivorComponents } from "../../lib/faults/permanent_crashes.ts";
 import { assignWords } from "../../robots/secret/distribute.ts";
@@ -34,13 +35,16 @@ export class Population {
   /** The list of IDs that the robots use. Reading it instead of `ids` saves a cache miss. */
   readonly roster: Roster;
   readonly graph: Graph | undefined;
-  readonly hasWinner: boolean;
+  /** Whether the words matter, which they do unless the protocol has an observer. */
+  readonly hasWords: boolean;
   readonly crashes: PermanentCrashes;
   /** Absent unless the permanent crashes split the graph. */
   readonly components: SurvivorComponents | undefined;
   /** The time of the latest permanent crash so far. */
   crashedAtMs = 0;
   readonly words: readonly Uint8Array[];
+  /** The indexes of the words in each robot's share, for the robots that have any. */
+  readonly assignment: ReadonlyMap<number, readonly number[]>;
   /** Number of times each robot has started. */
   readonly generations: Int32Array;
   /** The state of each robot's link, if the scenario limits the bandwidth. */
@@ -50,6 +54,9 @@ export class Population {
    * The words that each robot starts with, or `undefined` if it has none or a fault deleted them.
    */
   readonly #shares: (SecretUpdate | undefined)[];
+  readonly #stream: WordStream | undefined;
+  /** In a stream: how many words of its share each robot has published. It withholds the others. */
+  readonly #publishedCounts = new Map<number, number>();
   readonly #startedUs: Float64Array;
   /** The words that each crashed robot has had in any generation that has ended. */
   readonly #knownEarlier = new Map<number, SecretSummary>();
@@ -62,7 +69,8 @@ export class Population {
   constructor(scenario: RobotScenario, sharedState = false, module?: ProtocolModule) {
     const { robots, words, seed, transfer } = scenario;
     this.ids = Array.from({ length: robots }, (_, i) => robotName(i));
-    this.hasWinner = hasWinner(scenario);
+    this.hasWords = !scenario.protocol.isObserved;
+    this.#stream = scenario.stream;
     this.roster = new Roster(this.ids);
     this.keys = new Int32Array(robots).map((_, i) => hash32(this.ids[i]!));
     this.words = generateWords(words, transfer?.chunkBytes ?? scenario.wordBytes);
@@ -72,17 +80,27 @@ export class Population {
     const entries: Word[] = this.words.map((value, index) => ({ index, value }));
     this.crashes = new PermanentCrashes(scenario.plan, scenario);
     const shares = assignWords(words, scenario, this.crashes);
+    this.assignment = shares;
     this.#shares = this.ids.map((_, robot) => shares.get(robot)?.map((index) => entries[index]!));
     this.graph = buildGraph(scenario.topology, robots, seed);
     const limits = limitingGraph(scenario, this.graph);
-    this.components = this.crashes.components(limits);
+    // A stream does not end on a split graph, but its check of convergence has to.
+    const mustConverge = scenario.protocol.promisesConvergence && !scenario.protocol.isOverlay;
+    this.components = this.crashes.components(mustConverge ? this.graph : limits);
     const isIsolated = (robot: number): boolean =>
       this.crashes.isIsolated(robot, limits, this.crashedAtMs);
     const config = {
       scenario,
       roster: this.roster,
       graph: this.graph,
-      runner: createRunner({ choice: scenario.protocol, module, seed, robots, isIsolated }),
+      runner: createRunner({
+        choice: scenario.protocol,
+        module,
+        seed,
+        robots,
+        isStream: scenario.stream !== undefined,
+        isIsolated,
+      }),
       antiEntropy: new AntiEntropy<SecretSummary, SecretUpdate>(scenario.protocol.parameters),
       common: [],
       windows: this.windows,
@@ -121,7 +139,27 @@ export class Population {
     this.#states.begin(index, generation, clockMs);
     const share = this.#shares[index];
     if (share === undefined) return;
-    this.replica(index).merge(share, { from: this.ids[index]!, generation, seq: 0 });
+    const loaded = this.#stream ? share.slice(0, this.#publishedCounts.get(index) ?? 0) : share;
+    this.replica(index).merge(loaded, { from: this.ids[index]!, generation, seq: 0 });
+  }
+
+  /** Returns the words that a robot must publish now, and counts them as published. */
+  takeDueWords(index: number, nowMs: number): SecretUpdate {
+    const share = this.#shares[index];
+    if (this.#stream === undefined || share === undefined) return [];
+    const first = this.#publishedCounts.get(index) ?? 0;
+    let end = first;
+    while (end < share.length && publishAtMs(this.#stream, share[end]!.index) <= nowMs) end += 1;
+    this.#publishedCounts.set(index, end);
+    return share.slice(first, end);
+  }
+
+  /** Returns the indexes of the words in `update` that a running robot does not know. */
+  lacking(index: number, update: SecretUpdate): number[] {
+    const { known } = this.replica(index);
+    const lacking: number[] = [];
+    for (const word of update) if (!known.has(word.index)) lacking.push(word.index);
+    return lacking;
   }
 
   /** Stops a robot and discards its in-memory state. */
@@ -156,6 +194,14 @@ export class Population {
       knownFraction: this.#fractionOf(counts),
       ...(this.haveComponentsConverged(hasChurn) && { components: this.components!.count }),
     };
+  }
+
+  /** Checks that every survivor is up, and knows all words that can still reach it. */
+  haveSurvivorsConverged(): boolean {
+    const counts = this.#survivorCounts((index) => this.#known(index));
+    return (
+      counts.every((count) => count === this.words.length) || this.haveComponentsConverged(false)
+    );
   }
 
   /** Returns the measurement `delivered`. */

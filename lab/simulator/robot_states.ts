@@ -73,7 +73,8 @@ function makeRobot(
   generation: number,
   nowMs: number,
 ): SecretRobot {
-  const { quietMs, transfer, words, seed } = scenario;
+  const { transfer, words, seed } = scenario;
+  const quietMs = scenario.stream ? Infinity : scenario.quietMs;
   const flowControl = transfer?.hasFlowControl
     ? new SecretFlowControl(
         replica,

@@ -53,7 +53,7 @@ export interface SimulateOptions {
   readonly untilCoverage?: number;
   /**
    * Whether to reuse one object for all robots to save memory. Incompatible with recorders,
-   * file transfers, and the checkers of a run that has a winner.
+   * file transfers, and the checkers of a run that has a winner or must converge.
    *
    * @default true for runs with 1,000 or more robots and none of those
    */
@@ -79,7 +79,8 @@ export function simulate(
   parsePlan(scenario.plan, "scenario.plan");
   const { recorder, progress, currentCall, untilCoverage } = options;
   const { checked = true, wire = false, wheel = new TimingWheel() } = options;
-  const isInspected = (checked && hasWinner(scenario)) || recorder !== undefined;
+  const comparesRobots = hasWinner(scenario) || scenario.protocol.promisesConvergence;
+  const isInspected = (checked && comparesRobots) || recorder !== undefined;
   const sharedState =
     scenario.transfer === undefined &&
     (options.sharedState ?? (!isInspected && scenario.robots >= LARGE_CLUSTER_ROBOTS));
@@ -110,18 +111,14 @@ export function simulate(
     protocolModule: options.protocolModule,
   });
   const outcome = world.run();
-  const { uploads } = world;
   return {
     traceHash: steps.traceHash,
     events: world.events,
     virtualMs: world.nowUs / 1000,
     ...outcome,
     result: {
+      ...world.counts(),
       ...outcome.result,
-      messages: { sent: world.medium.messages },
-      payloadMessages: world.medium.payloads,
-      ...(uploads && { uploads }),
-      ...(world.activity && { messagesByName: Object.fromEntries(world.activity.messagesByName) }),
       violations: steps.violations,
     },
     bytes: world.medium.bytes,
@@ -134,12 +131,14 @@ export function simulate(
   };
 }
 
-function truthOf(scenario: RobotScenario, { words, graph, crashes }: Population): GroundTruth {
+function truthOf(scenario: RobotScenario, population: Population): GroundTruth {
+  const { words, graph, crashes, assignment } = population;
   return {
     ...scenario,
     words,
     graph,
     crashes,
+    ...(scenario.stream && { withheld: assignment }),
     updateBytesMax: UPDATE_BYTES_MAX,
     hasFlowControl: scenario.transfer?.hasFlowControl ?? false,
   };

@@ -40,6 +40,8 @@ export type SimulationStep = { readonly atMs: number } & (
   | ({ readonly kind: "altered"; readonly rule: number; readonly count: number } & MessageStep)
   /** `robot` received a message from `peer`. A reply, if any, is recorded as a separate step. */
   | ({ readonly kind: "received" } & MessageStep)
+  /** `robot` published a word of a stream. A `learned` step follows, unless it knew the word. */
+  | { readonly kind: "published"; readonly robot: number; readonly word: number }
   | ({ readonly kind: "learned"; readonly robot: number } & KnownWords)
   /** `robot` could not decode a message from `peer`. */
   | ({ readonly kind: "refused"; readonly reason: string } & MessageRoute)

@@ -41,6 +41,7 @@ const TAG = {
   content: 20,
   crashStopped: 21,
   undelivered: 22,
+  published: 30,
   unsent: 30,
 } as const;
 
@@ -108,6 +109,11 @@ export class StepDispatcher {
     return sum;
   }
 
+  /** Whether the invariants are checked. */
+  get isChecked(): boolean {
+    return this.#checkerSet !== undefined;
+  }
+
   /** Whether any checker has reported a violation. */
   get failed(): boolean {
     return this.#checkerSet !== undefined && this.#checkerSet.failed;
@@ -136,7 +142,7 @@ export class StepDispatcher {
     this.#progress?.changed(this.#nowMs, robot, this.#views[robot]!.known);
     this.#checkerSet?.generationStarted(this.#views[robot]!, this.#nowMs);
     if (!this.#recorder) return;
-    const share = this.#population.hasWinner && this.#knows(robot);
+    const share = this.#population.hasWords && this.#knows(robot);
     this.#record({ kind: "generation-started", robot, generation, ...share });
   }
 
@@ -231,6 +237,14 @@ export class StepDispatcher {
       this.#record({ kind: "received", ...this.#messageFields(robot, peer, message) });
   }
 
+  /** The checkers see a publication as a message from the robot itself, so call `received` next. */
+  publishing(robot: number, message: SecretMessage): void {
+    const word = message.update![0]!.index;
+    this.#hash?.add(TAG.published ^ (word << 5), robot, this.#nowUs);
+    this.#checkerSet?.receiving(this.#views[robot]!, message, this.#nowMs);
+    if (this.#recorder) this.#record({ kind: "published", robot, word });
+  }
+
   received(robot: number, message: SecretMessage): void {
     this.#checkerSet?.received(this.#views[robot]!, message, this.#nowMs);
   }
@@ -308,6 +322,10 @@ export class StepDispatcher {
     const text = isDisconnected
       ? "crashes have split the graph, and no survivor can learn any more"
       : "gossip has died out: all robots are idle, nothing is in flight";
+    this.noted(text);
+  }
+
+  noted(text: string): void {
     if (this.#recorder) this.#record({ kind: "noted", robot: -1, text });
   }
 

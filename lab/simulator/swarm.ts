@@ -6,6 +6,7 @@
  * @module
  */
 import { KeyedRandom } from "../../lib/random.ts";
+import { publishAtMs, streamEndMs } from "../../lib/gossip/deliveries.ts";
 import { MESSAGES_PER_EXCHANGE } from "../../lib/gossip/measurements.ts";
 import { spreadRoundsMax } from "../../lib/gossip/spread_rounds.ts";
 import { buildGraph } from "../../lib/gossip/topology.ts";
@@ -86,6 +87,12 @@ export function swarmScenario(
   const kinds = first.sample(first.integer(RULES_MIN, RULES_MAX), usable);
   const needsPublishing = kinds.some(affectsPublishing);
   const drawn = drawSettings(base, first, needsPublishing);
+  if (base.stream) {
+    // The faults have to overlap with the words, and to end within the run.
+    const wordMs = publishAtMs(base.stream, first.integer(0, base.words - 1));
+    drawn.faultsMs = Math.min(wordMs + drawn.faultsMs, streamEndMs(base.stream, base.words));
+    drawn.copies = first.chance(0.7) ? base.copies : Math.min(drawn.copies, base.robots - 1);
+  }
   for (const name of fixed) restoreSetting(drawn, base, name);
   const { exchange, fanout, ...settings } = drawn;
   // In another protocol, parameters with these names may have other meanings and ranges.
@@ -152,10 +159,10 @@ function maybeAddWindow(rule: Rule, random: SwarmRandom): Rule {
 /**
  * Returns the number of gossip periods allowed for convergence once faults end. This includes time
  * for any remaining injected delays. `quietMs` is counted twice, because a backward clock jump can
- * restart a robot's quiet period. An observed run has no such deadline, and gets 0.
+ * restart a robot's quiet period. A run that needs neither a winner nor convergence gets 0.
  */
 export function roundsAllowed(scenario: Omit<RobotScenario, "convergenceRoundsMax">): number {
-  if (!hasWinner(scenario)) return 0;
+  if (!hasWinner(scenario) && !scenario.protocol.promisesConvergence) return 0;
   const { robots, gossipMs, quietMs, faultsMs, latencyMs, latencyJitterMs } = scenario;
   const extraMs = 2 * quietMs + faultsMs + latencyMs + latencyJitterMs;
   return (

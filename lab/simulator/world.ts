@@ -5,7 +5,7 @@
  * @module
  */
 import { GossipTimeline, TimelineSample, uploadCountsOf } from "../../lib/gossip/measurements.ts";
-import { type Draft, emptyDraft } from "../../robots/engine/message.ts";
+import { type Draft, emptyDraft, publication } from "../../robots/engine/message.ts";
 import { KeyedRandom } from "../../lib/random.ts";
 import { PeerBlocks, type PeerRange } from "../../robots/engine/peer_blocks.ts";
 import { InvariantViolation } from "../../robots/engine/replica.ts";
@@ -29,9 +29,16 @@ import type { RuleFault } from "../../lib/simulation/scenario_faults.ts";
 import { hasWinner, isAntiEntropy } from "../../robots/protocols/choice.ts";
 import type { SecretMessage } from "../invariants/checker.ts";
 import type { SecretSummary, SecretUpdate } from "../../robots/secret/secret_replica.ts";
-import type { GoalOptions, GoalOutcome, RunGoal, WorldState } from "./goal.ts";
+import type {
+  GoalOptions,
+  GoalOutcome,
+  RunGoal,
+  SimulatedMessageCounts,
+  WorldState,
+} from "./goal.ts";
 import { ObserverGoal } from "./observer_goal.ts";
 import { SecretGoal } from "./secret_goal.ts";
+import { StreamGoal } from "./stream_goal.ts";
 import { hasRegions, type UploadCounts } from "../../lib/gossip/network.ts";
 
 /**
@@ -144,12 +151,15 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
       draws: new KeyedRandom(`${scenario.seed}:lives`),
       faults,
       onStart: (robot) => this.#onStart(robot),
-      onResume: (robot, nowUs) => this.#delivery.drain(robot, nowUs),
+      onResume: (robot, nowUs) => {
+        this.publishDue(robot);
+        this.#delivery.drain(robot, nowUs);
+      },
       onExit: (robot) => this.#onExit(robot),
     });
-    this.#goal = hasWinner(scenario)
-      ? new SecretGoal(this, options)
-      : new ObserverGoal(this, options);
+    if (hasWinner(scenario)) this.#goal = new SecretGoal(this, options);
+    else if (scenario.stream) this.#goal = new StreamGoal(this, options, scenario.stream);
+    else this.#goal = new ObserverGoal(this, options);
   }
 
   get events(): number {
@@ -225,12 +235,37 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
     return this.#lastSample;
   }
 
+  counts(): SimulatedMessageCounts {
+    const { uploads } = this;
+    return {
+      messages: { sent: this.medium.messages },
+      payloadMessages: this.medium.payloads,
+      ...(uploads && { uploads }),
+      ...(this.activity && { messagesByName: Object.fromEntries(this.activity.messagesByName) }),
+    };
+  }
+
+  publishDue(robot: number): void {
+    const { population, faults, steps } = this.#options;
+    if (!this.processes.isActive(robot)) return;
+    for (const word of population.takeDueWords(robot, this.#nowUs / 1000)) {
+      const actor = population.robot(robot)!;
+      const message: SecretMessage = publication(actor, [word]);
+      this.#acting = robot;
+      steps.publishing(robot, message);
+      this.activity?.enter("tick");
+      actor.publish([word], faults.clockMs(robot, this.#nowUs), this);
+      this.activity?.leave(robot, actor.isIdle);
+      steps.received(robot, message);
+    }
+  }
+
   #sampleOf(robot: number): TimelineSample {
     return this.#crashes.survives(robot) ? this.sample() : this.#unmeasured;
   }
 
   /**
-   * Robots lie in memory in the order in which they start. A large observed run keeps all of them
+   * Robots lie in memory in the order in which they start. A large run without a winner keeps all of them
    * busy, so it starts them in the order of their ticks, which then read memory sequentially.
    */
   #chooseStartOrder(): Int32Array {
@@ -412,6 +447,8 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
     this.#newWords = 0;
     steps.receiving(robot, sender, message);
     const nowMs = faults.clockMs(robot, this.#nowUs);
+    const lacking =
+      this.#goal.onLearned && message.update && population.lacking(robot, message.update);
     try {
       const actor = population.robot(robot)!;
       this.activity?.enter("message");
@@ -428,6 +465,8 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
     }
     if (message.update !== undefined)
       this.#sampleOf(robot).countPayload(message.update.length, this.#newWords);
+    if (lacking && this.#newWords > 0)
+      for (const word of lacking) this.#goal.onLearned!(robot, word);
     steps.received(robot, message);
   }
 
@@ -446,7 +485,9 @@ export class World implements WorldState, Effects<SecretSummary, SecretUpdate> {
     this.#sampleOf(robot).running += 1;
     this.#goal.onStart?.(robot);
     // At time zero, the protocols start once all robots are up.
-    if (this.#events > 0) this.#startProtocol(robot);
+    if (this.#events === 0) return;
+    this.#startProtocol(robot);
+    this.publishDue(robot);
   }
 
   #startProtocol(robot: number): void {

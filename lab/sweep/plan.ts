@@ -161,7 +161,7 @@ function scenarioOf(
   resolved: ResolvedSettings,
   swarm: boolean,
 ): RobotScenario {
-  const { protocol, topology, network, faults } = resolved;
+  const { protocol, topology, network, stream, faults } = resolved;
   const { deadlineMs } = given;
   const settings: RobotScenario = {
     ...DEFAULT_SCENARIO,
@@ -169,6 +169,7 @@ function scenarioOf(
     ...secretSizeOf(given, resolved),
     protocol,
     ...(topology && { topology }),
+    ...(stream && { stream }),
     ...(network && { network }),
     // With jitter, a robot could pass on a word in the round in which it has learned it.
     ...(given.synchronous && { latencyJitterMs: 0 }),
@@ -277,7 +278,9 @@ function checkVirtualTimeLimit(scenario: RobotScenario, isDeadlineGiven: boolean
   const roundsMax = Math.floor((VIRTUAL_MS_MAX - slack) / scenario.gossipMs) - 1;
   const limits = hasWinner(scenario)
     ? ", --quiet-period, --timeout, --deadline or --fault-duration"
-    : `, or the rounds, as in ${roundsOption(scenario.protocol, roundsMax)}`;
+    : scenario.stream
+      ? ", --words, --publish-every, --warm-up or --cool-down"
+      : `, or the rounds, as in ${roundsOption(scenario.protocol, roundsMax)}`;
   throw usageError(
     `cannot simulate ${formatThousands(Math.ceil(neededMs / 1000))} s of virtual time: the limit is ${formatThousands(Math.floor(VIRTUAL_MS_MAX / 1000))} s; reduce --gossip-interval${limits}`,
   );
@@ -287,7 +290,9 @@ function checkVirtualTimeLimit(scenario: RobotScenario, isDeadlineGiven: boolean
 function checkMemory(scenario: RobotScenario, memoryBytes: number): void {
   const needed = bytesNeeded(scenario);
   if (needed <= memoryBytes) return;
-  const words = hasWinner(scenario) ? ` with ${formatThousands(scenario.words)} words` : "";
+  const words = scenario.protocol.isObserved
+    ? ""
+    : ` with ${formatThousands(scenario.words)} words`;
   throw usageError(
     `cannot simulate ${formatThousands(scenario.robots)} robots${words}: about ${formatGigabytes(needed)} of memory is needed, but only ${formatGigabytes(memoryBytes)} is available; reduce --robots${words && " or --words"}`,
   );

@@ -53,6 +53,10 @@ export interface DeliveryMeasurements {
   readonly totals: Reading;
 }
 
+/** The positions of the median and the 99th percentile in `coverageMs`. */
+export const P50_INDEX = 49;
+export const P99_INDEX = 98;
+
 export interface DeliveryTallyOptions {
   readonly stream: WordStream;
   readonly wordCount: number;
@@ -138,9 +142,9 @@ export class DeliveryTally {
       survivors: this.#options.crashes.survivors,
       expected,
       count,
-      delivered: count / expected,
-      p50Ms: coverageMs[49] ?? null,
-      p99Ms: coverageMs[98] ?? null,
+      delivered: count === expected ? 1 : count / expected,
+      p50Ms: coverageMs[P50_INDEX] ?? null,
+      p99Ms: coverageMs[P99_INDEX] ?? null,
       duplicates: count === 0 ? null : round((redundantWords + this.#repeats) / count),
       bytes: count === 0 ? null : round(bytes / count),
       coverageMs,
@@ -154,6 +158,15 @@ export function describeStream(stream: WordStream, wordCount: number): string {
   const warmUp =
     stream.warmUpMs > 0 ? ` after a warm-up of ${formatDuration(stream.warmUpMs)}` : "";
   return `${pluralize(wordCount, "word")}, one every ${formatDuration(stream.everyMs)}${warmUp}, and a cool-down of ${formatDuration(stream.coolDownMs)}`;
+}
+
+/** The note for a stream in which no message carried a word. */
+export const NO_WORD_SENT =
+  'no word was ever sent; a protocol gets each word to publish in onMessage, as a message named "publish"';
+
+/** Returns the reason for the ending of a stream that has run to its end. */
+export function describeStreamEnd({ coolDownMs }: WordStream): string {
+  return `measured until ${formatDuration(coolDownMs)} after the last word`;
 }
 
 /** Returns the labels and the texts with which summaries and reports show the deliveries. */

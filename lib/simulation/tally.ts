@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { type DeliveryMeasurements, P50_INDEX, P99_INDEX } from "../gossip/deliveries.ts";
 import { type GossipMeasurements, MOMENTS, type Reading } from "../gossip/measurements.ts";
 import { type FaultPlan, NO_FAULTS } from "../faults/plan.ts";
 import { hash32 } from "../random.ts";
@@ -41,6 +42,15 @@ type MeasurementSums = Readonly<Record<string, Readonly<Record<string, number>>>
 export type MeanMeasurements = GossipMeasurements &
   Record<(typeof MOMENTS)[number], (Reading & { readonly runs: number }) | null>;
 
+/**
+ * The deliveries of several runs. `expected` and `count` are sums, and the other figures are means. A
+ * figure that any run lacks is null, because leaving that run out would improve it.
+ */
+export interface MeanDeliveries extends DeliveryMeasurements {
+  /** Number of runs that delivered enough to have each percentile. */
+  readonly runsWith: Readonly<Record<"p50Ms" | "p99Ms", number>>;
+}
+
 /** A failing seed and its first violation. */
 export interface SeedFailure {
   readonly seed: string;
@@ -58,6 +68,7 @@ export interface RuleCount {
 interface ResultSums extends Omit<GossipTotals, "measurements" | "diedOut" | "hasStopped"> {
   /** The totals of observed runs in `READING_PARTS`, their `survivors`, and the number of `runs`. */
   readonly observed?: Readonly<Record<string, number>>;
+  readonly deliveries?: Readonly<Record<string, Readonly<Record<string, number>>>>;
   readonly runsStopped?: number;
   readonly disconnected?: Readonly<Record<"runs" | "components", number>>;
   readonly endings: Partial<Record<RunEnding["kind"], number>>;
@@ -72,6 +83,7 @@ export interface SweepTotals extends GossipTotals {
   /** Number of runs with each kind of ending. */
   readonly endings: ResultSums["endings"];
   readonly measurements: MeanMeasurements | null;
+  readonly deliveries?: MeanDeliveries;
   /** The means of observed runs. The curve is empty unless there is exactly one run. */
   readonly observation?: RunObservation & { readonly ranges: Record<string, ObservedRange> };
 }
@@ -137,13 +149,14 @@ export class Tally extends TallyData {
   }
 
   get totals(): SweepTotals {
-    const { measurements, diedOut, disconnected, runsStopped, observed, ...counts } =
+    const { measurements, diedOut, disconnected, runsStopped, observed, deliveries, ...counts } =
       this.resultSums;
     return {
       ending: (this.runs === 1 && this.lastEnding) || null,
       ...counts,
       measurements: measurements ? meansOf(measurements) : null,
       ...(observed && { observation: this.#meanObservation(observed) }),
+      ...(deliveries && { deliveries: meanDeliveriesOf(deliveries) }),
       hasStopped: runsStopped === this.runs,
       diedOut: diedOut
         ? {
@@ -316,6 +329,7 @@ function resultSumsOf(result: GossipResult): ResultSums {
     hasStopped,
     violations: _,
     observation,
+    deliveries,
     ...counts
   } = result;
   return {
@@ -325,6 +339,7 @@ function resultSumsOf(result: GossipResult): ResultSums {
     ...(observation && {
       observed: { ...readingSumsOf(observation.totals!), survivors: observation.survivors },
     }),
+    ...(deliveries && { deliveries: deliverySumsOf(deliveries) }),
     runsStopped: Number(hasStopped),
     ...(diedOut?.components && { disconnected: { runs: 1, components: diedOut.components } }),
     ...(diedOut && {
@@ -370,6 +385,43 @@ function sumsOf(measurements: GossipMeasurements): MeasurementSums {
     if (reading) sums[moment] = readingSumsOf(reading);
   }
   return sums;
+}
+
+function deliverySumsOf(deliveries: DeliveryMeasurements): MeasurementSums {
+  const { survivors, expected, count, duplicates, bytes, coverageMs, totals } = deliveries;
+  const figures = Object.entries({ ...coverageMs, duplicates, bytes }).flatMap(([name, value]) =>
+    typeof value === "number" ? [[name, value] as const] : [],
+  );
+  return {
+    counts: { survivors, expected, count },
+    totals: readingSumsOf(totals),
+    parts: mapValues(Object.fromEntries(figures), (value) => Math.round(value * READING_PARTS)),
+    runsWith: mapValues(Object.fromEntries(figures), () => 1),
+  };
+}
+
+function meanDeliveriesOf({ counts, totals, parts, runsWith }: MeasurementSums): MeanDeliveries {
+  const { survivors, expected, count } = counts as Record<
+    "survivors" | "expected" | "count",
+    number
+  >;
+  const { runs, ...sums } = totals!;
+  const mean = (sum: number): number => Math.round(sum / runs!) / READING_PARTS;
+  const meanOf = (name: string | number): number | null =>
+    runsWith![name] === runs ? mean(parts![name]!) : null;
+  return {
+    survivors: survivors / runs!,
+    expected,
+    count,
+    delivered: count === expected ? 1 : count / expected,
+    p50Ms: meanOf(P50_INDEX),
+    p99Ms: meanOf(P99_INDEX),
+    duplicates: meanOf("duplicates"),
+    bytes: meanOf("bytes"),
+    coverageMs: Array.from({ length: 100 }, (_, index) => meanOf(index) ?? []).flat(),
+    totals: mapValues(sums, mean) as Record<keyof Reading, number>,
+    runsWith: { p50Ms: runsWith![P50_INDEX] ?? 0, p99Ms: runsWith![P99_INDEX] ?? 0 },
+  };
 }
 
 function readingSumsOf(reading: Reading): Record<string, number> {

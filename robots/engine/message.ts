@@ -70,6 +70,11 @@ export function publication<Summary, Update>(
   return { ...emptyDraft<Summary, Update>(), from: id, generation, name: "publish", update };
 }
 
+/** Checks for a {@linkcode publication}. The messages that a robot sends are numbered from 1. */
+export function isPublication({ seq }: Origin): boolean {
+  return seq === 0;
+}
+
 /** A mutable message, reused to avoid an allocation per send. */
 export type Draft<Summary, Update> = {
   -readonly [K in keyof GossipMessage<Summary, Update>]: GossipMessage<Summary, Update>[K];
