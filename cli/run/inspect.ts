@@ -27,7 +27,6 @@ import type { StreamEntry } from "../../robots/transport/stream_entry.ts";
 import { robotId, integerInRange } from "../shared/values.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { printable, printableJson } from "../../ui/terminal/printable.ts";
-import { hasWinner } from "../../robots/protocols/choice.ts";
 
 const STREAMS = ["events", "quarantine", "inbox", "all"] as const;
 
@@ -116,7 +115,7 @@ async function sourcesOf({ store, description }: OpenRun, flags: Flags): Promise
   if (isSelected("events"))
     sources.push({
       key: keys.events,
-      record: (entry) => eventRecord(entry, hasWinner(description.config)),
+      record: (entry) => eventRecord(entry, !description.config.protocol.isObserved),
     });
   if (isSelected("quarantine")) sources.push({ key: keys.quarantine, record: quarantineRecord });
   if (isSelected("inbox")) {

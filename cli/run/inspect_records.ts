@@ -40,14 +40,13 @@ export type StreamRecord = ReturnType<
 export type PlainEvent = ReturnType<typeof plainEvent>;
 export type PlainMessage = ReturnType<typeof plainMessage>;
 
-/** @param hasWinner If false, the event's progress toward the secret is left out. */
-export function eventRecord(entry: StreamEntry, hasWinner: boolean) {
+/** @param hasWords If false, the event's progress toward the secret is left out. */
+export function eventRecord(entry: StreamEntry, hasWords: boolean) {
   const event = eventOf(entry);
   const head = headOf("events", entry, event?.robot ?? textOf(entry, "robot"));
   return {
     ...head,
-    event:
-      event === undefined ? null : plainEvent(hasWinner ? event : { ...event, ...NO_PROGRESS }),
+    event: event === undefined ? null : plainEvent(hasWords ? event : { ...event, ...NO_PROGRESS }),
   };
 }
 

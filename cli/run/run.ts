@@ -41,7 +41,12 @@ import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { outlastOutage } from "../../robots/redis/errors.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
-import { DEFAULT_PROTOCOL, formatProtocol, hasWinner } from "../../robots/protocols/choice.ts";
+import {
+  DEFAULT_PROTOCOL,
+  explainNoWinner,
+  formatProtocol,
+  hasWinner,
+} from "../../robots/protocols/choice.ts";
 import {
   hasDemonstrationFaults,
   planRun,
@@ -139,6 +144,7 @@ Examples:
   hearsay run --secret-file picture.png --chunk-bytes 4096 --out copy.png
   hearsay run --robots 10000 --wait-for-all
   hearsay run --protocol push-sum --watch
+  hearsay run --protocol flood --publish-every 100ms --words 20
 
 Coordinate robots that other machines host:
   hearsay run --redis redis://10.0.0.5 --hosted 0
@@ -146,7 +152,7 @@ Coordinate robots that other machines host:
 A protocol with an observer, such as push-sum, cyclon or swim, has no secret or
 winner. Its parameters set the run's length: cyclon:rounds=500:observeEvery=5.
 
-Without any fault option or observer, the run has demonstration faults:
+Without any fault option, a run with a winner has demonstration faults:
 --loss 0.1 --duplicate 0.1 --delay 5ms. For no faults, pass --loss 0.
 
 Ctrl-C ends a run. After SIGTERM or a crash, the robots of a run with --run and
@@ -154,9 +160,9 @@ Ctrl-C ends a run. After SIGTERM or a crash, the robots of a run with --run and
 
 The variable HEARSAY_SOME_NAME sets --some-name, except for --watch, --control,
 --bind and --health-bind.
-Exit codes: 0 one robot wrote the correct secret, an observed run was measured
-to its end, or you ended a run with --control; 1 failure; 2 unusable arguments
-or input; 130 interrupted; 143 terminated.`,
+Exit codes: 0 one robot wrote the correct secret, an observed run or a stream
+was measured to its end, or you ended a run with --control; 1 failure;
+2 unusable arguments or input; 130 interrupted; 143 terminated.`,
     )
     .hook("preAction", readSwitchVariables)
     .action(perform);
@@ -197,7 +203,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const plan = planRun({ ...(flags.control && { timeoutMs: DAY_MS }), ...given }, launch);
   if (!hasWinner(plan) && (flags.showSecret || flags.out !== undefined))
     throwUsageError(
-      `cannot use ${flags.showSecret ? "--show-secret" : "--out"} with the protocol ${plan.protocol.name}: a run with an observer has no secret and no winner`,
+      `cannot use ${flags.showSecret ? "--show-secret" : "--out"} with ${plan.stream ? "--publish-every" : `the protocol ${plan.protocol.name}`}: ${explainNoWinner(plan)}`,
     );
   const options: RunOptions = {
     ...plan,

@@ -131,7 +131,9 @@ export class RunSession {
           display.note(
             hasWinner(options)
               ? "end the run on the page, or press Ctrl-C to exit"
-              : "the run ends when its observer is done, or at the protocol's parameter rounds",
+              : options.stream
+                ? "the run ends after its last word and the cool-down"
+                : "the run ends when its observer is done, or at the protocol's parameter rounds",
           );
         }
         return this.#page?.url;

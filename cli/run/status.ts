@@ -4,7 +4,8 @@
  * @module
  */
 import { pieceName } from "../../lib/knowledge.ts";
-import { describeLoss } from "../../coordinator/results/run_result.ts";
+import { describeStream, type WordStream } from "../../lib/gossip/deliveries.ts";
+import { describeLoss, describeStreamResult } from "../../coordinator/results/run_result.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import type { Command } from "commander";
 import {
@@ -25,7 +26,7 @@ import { jsonOption } from "../shared/shared_options.ts";
 import { renderLine, type TextStyle } from "../../ui/terminal/line.ts";
 import { glyphsOf, hasColor, type Output } from "../../ui/terminal/terminal.ts";
 import { columnsOf, printText, printNotice } from "../../ui/terminal/wrap.ts";
-import { formatProtocol } from "../../robots/protocols/choice.ts";
+import { formatProtocol, hasWinner } from "../../robots/protocols/choice.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
 import { describeRound } from "../../coordinator/terminal/footer.ts";
 import { observationLines } from "../../ui/terminal/observation_lines.ts";
@@ -117,7 +118,9 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
         ? [`progress    ${describeRound(config, observation.curve.at(-1))}`]
         : [
             `progress    ${progressPercent(status.knownFraction)} of ${unit}s known`,
-            `winner      ${winnerText(status)}`,
+            ...(config.stream
+              ? streamLines(status, config.stream)
+              : [`winner      ${winnerText(status)}`]),
           ]),
       `faults      ${status.faults.length > 0 ? status.faults.join("; ") : "none"}`,
       `quarantine  ${pluralize(status.quarantined, "message")}`,
@@ -125,6 +128,15 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
     "",
     ...(observation?.curve.length ? describeObservation(observation, stream) : []),
     ...table(tableColumns(unit), rows, stream),
+  ];
+}
+
+function streamLines(status: RunStatus, stream: WordStream): string[] {
+  return [
+    `stream      ${describeStream(stream, status.config.secret.wordCount)}`,
+    ...(hasEnded(status.state) ? describeStreamResult(status) : []).map(
+      ([label, text]) => `${label.padEnd(12)}${text}`,
+    ),
   ];
 }
 
@@ -152,13 +164,13 @@ function warningsOf({
   coordinator,
   unattended,
   obstacle,
-  observation,
+  config,
 }: RunStatus): string[] {
   // No robot can start until the coordinator has stored the shares, so more hosts would not help.
   if (state === "dealing") {
     if (coordinator !== null) return [];
     return [
-      `the run cannot start without its coordinator: repeat its command, or end the run with \`${ownCommand()} stop ${run}\`${observation ? "" : ", which also erases a hidden secret"}`,
+      `the run cannot start without its coordinator: repeat its command, or end the run with \`${ownCommand()} stop ${run}\`${hasWinner(config) ? ", which also erases a hidden secret" : ""}`,
     ];
   }
   if (obstacle !== null) return [obstacle];
@@ -241,8 +253,8 @@ function configText({
     ...(config.sources ? [`sources ${config.sources}`] : []),
     `protocol ${formatProtocol(protocol)} every ${formatDuration(config.gossipMs)} (${config.ticks})`,
     ...(topology ? [`topology ${formatTopology(topology)}`] : []),
-    ...(observation ? [] : [`quiet ${formatDuration(config.quietMs)}`]),
-    config.idleTimeoutMs === undefined
+    ...(hasWinner(config) ? [`quiet ${formatDuration(config.quietMs)}`] : []),
+    config.idleTimeoutMs === undefined || config.stream
       ? `timeout ${formatDuration(config.timeoutMs)}`
       : `timeout ${formatDuration(config.idleTimeoutMs)} without progress`,
     `inbox ${formatThousands(config.inboxMax)}`,

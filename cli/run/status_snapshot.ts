@@ -10,6 +10,7 @@ import { inboxSizes } from "../../coordinator/progress/backlogs.ts";
 import { findVanished } from "../../coordinator/progress/liveness.ts";
 import { describeObstacle } from "../../coordinator/progress/progress_text.ts";
 import { RunTally } from "../../coordinator/progress/run_tally.ts";
+import type { StreamResult } from "../../coordinator/progress/run_timeline.ts";
 import { Leases } from "../../coordinator/host/leases.ts";
 import { eventOf } from "../../robots/redis/event_stream.ts";
 import { primaryOf } from "../../robots/redis/client.ts";
@@ -57,7 +58,8 @@ export interface RobotStatus {
   readonly tickAgeMs: number | null;
 }
 
-export interface RunStatus {
+/** The status of a run. That of a stream also has its result. */
+export interface RunStatus extends Partial<StreamResult> {
   readonly run: string;
   readonly state: RunState;
   /** Whether the run waits for the Start button of its page. */
@@ -69,7 +71,7 @@ export interface RunStatus {
   readonly config: RunConfig;
   /** Null until the run has ended. */
   readonly ending: RunEnding | null;
-  /** Present if the run has no winner. The curve has the rounds whose events Redis has retained. */
+  /** Present if the run has an observer. The curve has the rounds whose events Redis has retained. */
   readonly observation?: RunObservation;
   /** Holder of the coordinator's lease, or `null` if the coordinator has exited or is frozen. */
   readonly coordinator: string | null;
@@ -132,7 +134,8 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     config,
     lostAttempts: description.lostAttempts ?? [],
     ending: description.end ? endingOf(description.end, replay.tally) : null,
-    ...(!replay.tally.hasWinner && {
+    ...replay.tally.measureStream(config, startedAtMs, description.end),
+    ...(config.protocol.isObserved && {
       observation: replay.tally.observation(startedAtMs, config.gossipMs),
     }),
     coordinator,

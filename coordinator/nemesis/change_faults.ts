@@ -24,7 +24,7 @@ import { groupSize } from "../../robots/redis/robot_groups.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { RobotRanges } from "../../lib/robot_list.ts";
 import { RunCrashes } from "../../robots/redis/run_crashes.ts";
-import { hasWinner } from "../../robots/protocols/choice.ts";
+import { explainNoWinner, hasWinner } from "../../robots/protocols/choice.ts";
 
 const NAMES_MAX = 20;
 
@@ -52,7 +52,7 @@ export async function changeFaults(
   const claimRule = !hasWinner(description.config) && plan.rules.find(isClaimRule);
   if (claimRule)
     throw new UserError(
-      `cannot use the fault ${claimRule.kind}: a run with an observer has no secret and no winner`,
+      `cannot use the fault ${claimRule.kind}: ${explainNoWinner(description.config)}`,
       2,
     );
   await checkRobots(store, robotsInPlan(plan), "cannot use this fault plan");
@@ -70,9 +70,9 @@ function withPermanentCrashes(plan: FaultPlan, config: RunConfig): FaultPlan {
   const given = plan.rules.filter(({ kind }) => kind === "crash-stop");
   if (given.length === 0) return { ...plan, rules: [...plan.rules, ...crashPlan.rules] };
   if (isDeepStrictEqual(given, crashPlan.rules)) return plan;
-  const reason = hasWinner(config)
-    ? "the words have already been dealt to its survivors"
-    : "its survivors were chosen at the start";
+  const reason = config.protocol.isObserved
+    ? "its survivors were chosen at the start"
+    : "the words have already been dealt to its survivors";
   throw new UserError(
     `cannot add or change a crash-stop rule during a run: ${reason}; start a new run with --crash or --faults`,
     2,

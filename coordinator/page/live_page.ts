@@ -113,7 +113,7 @@ export async function serveRun(options: LivePageOptions): Promise<PageServer> {
 function livePage(
   {
     live: {
-      tally: { hasWinner },
+      tally: { hasWinner, isObserved },
     },
     shows,
     execute,
@@ -142,7 +142,7 @@ function livePage(
         <div id="warnings" class="failed" role="status"></div>
         ${hasWinner && SECRET}
       </header>
-      ${hasWinner ? playerElements(shows) : OBSERVATION} ${hasControls && controls}
+      ${isObserved ? OBSERVATION : playerElements(shows)} ${hasControls && controls}
       ${redisElements(hasWinner)} ${MESSAGES}
     </main>`,
     allowed: { "connect-src": "'self'" },

@@ -38,7 +38,7 @@ const STALE_AFTER_MS = 5000;
 export interface LiveRunOptions extends EventRecordingOptions {
   readonly feed: LiveFeed;
   readonly title: string;
-  /** The secret that the page shows filling in. A mesh or an observed run has none. */
+  /** The secret that the page shows filling in. A mesh or a run without a winner has none. */
   readonly secret?: PageSecret | undefined;
   /** Whether the robots are waiting for the Start button. @default false */
   readonly isPaused?: boolean;
@@ -216,9 +216,9 @@ export class LiveRun {
       network,
     } satisfies LiveMetadata);
     if (!isFresh) return;
-    if (!this.tally.hasWinner) this.#publishCharts();
-    else if (secret === undefined) return;
-    else feed.publish("secret", secret);
+    if (this.tally.isObserved) this.#publishCharts();
+    else if (secret !== undefined) feed.publish("secret", secret);
+    else if (this.tally.hasWinner) return;
     for (const record of this.#knownWords.latest.values()) feed.publish("words", record);
     this.#publishWarnings();
   }

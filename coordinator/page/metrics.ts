@@ -14,7 +14,8 @@ export function metricsText(tally: RunTally, isOver: boolean): string {
     upMetric(!isOver),
     formatMetric("robots", "gauge", "Robots that have reported an event.", reporting),
     formatMetric("robots_surviving", "gauge", "Robots that do not crash for good.", tally.expected),
-    ...(tally.hasWinner ? secretMetrics(tally) : observedMetrics(tally)),
+    ...(tally.isObserved ? observedMetrics(tally) : wordMetrics(tally)),
+    ...streamMetrics(tally),
     // Use separate metrics instead of labels, because the categories overlap: a delayed message may
     // also be delivered.
     ...Object.entries({ ...tally.messages }).map(([what, count]) =>
@@ -57,7 +58,7 @@ export function upMetric(isActive: boolean): string {
   return formatMetric("up", "gauge", "Whether the run is active.", isActive ? 1 : 0);
 }
 
-function secretMetrics(tally: RunTally): string[] {
+function wordMetrics(tally: RunTally): string[] {
   const wordCount = tally.robots.values().find(({ total }) => total > 0)?.total ?? 0;
   return [
     formatMetric("robots_complete", "gauge", "Survivors that know every word.", tally.complete),
@@ -73,6 +74,15 @@ function secretMetrics(tally: RunTally): string[] {
       "Messages sent that carried words.",
       tally.payloadMessages,
     ),
+  ];
+}
+
+function streamMetrics({ deliveries }: RunTally): string[] {
+  if (deliveries === undefined) return [];
+  const { count, expected } = deliveries;
+  return [
+    formatMetric("deliveries_total", "counter", "First receipts of a word by a survivor.", count),
+    formatMetric("deliveries_expected", "gauge", "Deliveries of the whole stream.", expected),
   ];
 }
 

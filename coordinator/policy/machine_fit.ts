@@ -178,13 +178,23 @@ const TRANSFER_MINUTES_MAX = 24 * 60;
 /**
  * Returns time limits that a healthy run of this size stays well within. The bandwidth is unknown,
  * so a large secret gets a generous `timeoutMs`, and `idleTimeoutMs` ends a run without progress.
+ *
+ * @param run For a stream of words, `streamMs` is the time from time zero until its end.
  */
 export function defaultTimeouts(
-  run: GroupLayout & Pick<RunConfig, "gossipMs" | "quietMs" | "protocol" | "network">,
+  run: GroupLayout &
+    Pick<RunConfig, "gossipMs" | "quietMs" | "protocol" | "network"> & {
+      readonly streamMs?: number | undefined;
+    },
   secretBytes: number,
   graph?: Graph,
 ): { timeoutMs: number; idleTimeoutMs: number } {
   const workMs = run.robots * TIMEOUT_MS_PER_ROBOT + groupCount(run) * TIMEOUT_MS_PER_PROCESS;
+  if (run.streamMs !== undefined) {
+    // A stream has a fixed length, and need not make progress at any time.
+    const timeoutMs = TIMEOUT_MS_MIN + workMs + run.streamMs;
+    return { timeoutMs, idleTimeoutMs: timeoutMs };
+  }
   if (run.protocol.isObserved) {
     // Each observed round counts as progress, so a slow observer gets as long as it needs.
     const slackMs = TIMEOUT_MS_MIN + workMs;

@@ -5,14 +5,16 @@
  * @module
  */
 import type { GossipMeasurements, TimelineSample } from "../../lib/gossip/measurements.ts";
-import { RunTimeline } from "./run_timeline.ts";
+import { RunTimeline, type StreamResult } from "./run_timeline.ts";
 import { type GroupLayout, groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { progressOf } from "../../ui/recording/event_progress.ts";
 import { type CrashSettings, RunCrashes } from "../../robots/redis/run_crashes.ts";
-import type { RunConfig } from "../../robots/redis/run_config.ts";
+import type { RunConfig, RunEnd } from "../../robots/redis/run_config.ts";
 import type { ObservedRound, RunObservation } from "../../lib/gossip/observation.ts";
 import { type ObservedUpdate, observedUpdateOf } from "../../lib/gossip/observed_event.ts";
+import { DeliveryTally, streamEndMs } from "../../lib/gossip/deliveries.ts";
+import { assignWords } from "../../robots/secret/distribute.ts";
 import { hasWinner } from "../../robots/protocols/choice.ts";
 import { CurveSketch } from "../../ui/web/curve_sketch.ts";
 
@@ -92,6 +94,10 @@ export function warningOf({ reason, robot, host }: HearsayEvent): string {
 export class RunTally {
   /** Whether the run is of the kind that a robot can win. */
   readonly hasWinner: boolean;
+  /** Whether the run has an observer, and therefore shows no words. */
+  readonly isObserved: boolean;
+  /** Present in a stream of words. */
+  readonly deliveries: DeliveryTally | undefined;
   readonly messages: MessageCounts = {
     sent: 0,
     delivered: 0,
@@ -174,7 +180,9 @@ export class RunTally {
    */
   constructor(
     slots: readonly string[],
-    layout: GroupLayout & CrashSettings & Partial<Pick<RunConfig, "secret" | "protocol">> = {
+    layout: GroupLayout &
+      CrashSettings &
+      Partial<Pick<RunConfig, "secret" | "protocol" | "stream" | "copies">> = {
       robots: slots.length,
     },
   ) {
@@ -183,7 +191,13 @@ export class RunTally {
     this.hasWinner = hasWinner({ protocol: {}, ...layout });
     this.missing = layout.robots;
     this.crashes = new RunCrashes(layout);
-    this.#timeline = new RunTimeline(layout.robots, layout.secret?.wordCount, this.crashes);
+    this.isObserved = layout.protocol?.isObserved === true;
+    const { crashes } = this;
+    const { robots, stream, sources, seed = "", copies = 1 } = layout;
+    const wordCount = layout.secret?.wordCount ?? 1;
+    const shares = stream && assignWords(wordCount, { robots, copies, seed, sources }, crashes);
+    this.deliveries = shares && new DeliveryTally({ stream, wordCount, robots, crashes, shares });
+    this.#timeline = new RunTimeline(robots, wordCount, crashes, this.deliveries);
   }
 
   /**
@@ -252,6 +266,19 @@ export class RunTally {
     const run = { startedAtMs, endedAtMs: startedAtMs + timeMs, gossipMs };
     const totals = this.#timeline.measure(run, this.#hasExited)?.end ?? null;
     return { names, values, curve: this.curve, notes, survivors: this.crashes.survivors, totals };
+  }
+
+  /** Returns the result of a stream of words, which has none unless it was measured to its end. */
+  measureStream(
+    { stream, secret, gossipMs }: Pick<RunConfig, "stream" | "secret" | "gossipMs">,
+    startedAtMs: number,
+    end: RunEnd | undefined,
+  ): StreamResult | undefined {
+    if (stream === undefined) return undefined;
+    if (end?.cause !== "measured")
+      return { deliveries: null, deliveriesNote: "the stream has not run to its end" };
+    const endedAtMs = startedAtMs + streamEndMs(stream, secret.wordCount);
+    return this.#timeline.measureStream({ startedAtMs, endedAtMs, gossipMs }, this.#hasExited);
   }
 
   /** Returns the samples from which {@linkcode measure} computes its result. */

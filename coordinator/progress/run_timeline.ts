@@ -5,6 +5,7 @@
  * @module
  */
 import type { HearsayEvent } from "../../lib/events.ts";
+import { formatList } from "../../lib/format.ts";
 import {
   measure,
   type MeasuredRun,
@@ -13,6 +14,11 @@ import {
   GossipTimeline,
   TimelineSample,
 } from "../../lib/gossip/measurements.ts";
+import {
+  decodeReceipts,
+  type DeliveryMeasurements,
+  type DeliveryTally,
+} from "../../lib/gossip/deliveries.ts";
 import { indexesOf, TRACED_WORDS_MAX } from "../../lib/knowledge.ts";
 import { RunCrashes } from "../../robots/redis/run_crashes.ts";
 import { Bitset } from "../../robots/secret/bitset.ts";
@@ -32,6 +38,16 @@ interface ProcessRecord {
    * process's last sample or of its `died` event, whichever is later.
    */
   readonly exit: TimelineSample;
+  /** Whether it has shut down in order, after its last batch. */
+  hasStopped: boolean;
+}
+
+/** The deliveries of a stream that has run to its end. */
+export interface StreamResult {
+  /** Null if they cannot be told. */
+  readonly deliveries: DeliveryMeasurements | null;
+  /** Why `deliveries` is null or may be inexact. Null if every count has arrived. */
+  readonly deliveriesNote: string | null;
 }
 
 export class RunTimeline {
@@ -44,10 +60,19 @@ export class RunTimeline {
   readonly #everKnown = new Map<string, Bitset>();
   readonly #wordCount: number;
   readonly #crashes: RunCrashes;
+  readonly #deliveries: DeliveryTally | undefined;
+  #streamBytes = 0;
   #robotsEverComplete = 0;
   #hasGap = false;
 
-  constructor(robots: number, wordCount = 1, crashes = new RunCrashes({ robots })) {
+  /** @param deliveries In a stream of words, the tally to fill. */
+  constructor(
+    robots: number,
+    wordCount = 1,
+    crashes = new RunCrashes({ robots }),
+    deliveries?: DeliveryTally,
+  ) {
+    this.#deliveries = deliveries;
     this.#wordCount = wordCount;
     this.#crashes = crashes;
     this.#wasComplete = new Uint8Array(robots);
@@ -56,6 +81,7 @@ export class RunTimeline {
   /** Applies an event about one of the configured processes. It must not be a duplicate. */
   apply(event: HearsayEvent): void {
     if (event.learned) this.#recordWords(event);
+    if (event.kind === "stopped" && this.#deliveries) this.#processOf(event).hasStopped = true;
     if (event.kind !== "measured" && event.kind !== "died") return;
     const process = this.#processOf(event);
     const { exit } = process;
@@ -65,6 +91,8 @@ export class RunTimeline {
     }
     this.#hasGap ||= event.batch !== ++process.batches;
     process.deliveries += event.firstDeliveries ?? 0;
+    this.#streamBytes += event.streamBytes ?? 0;
+    for (const receipt of decodeReceipts(event.receipts ?? [])) this.#deliveries?.add(...receipt);
     for (const sample of samplesOf(event)) {
       process.hasReceived ||= sample.received > 0;
       // A run may wait for a long time before it starts, which must not cost resolution.
@@ -100,6 +128,44 @@ export class RunTimeline {
       robots: this.#crashes.survivors,
       robotsEverComplete: this.#robotsEverComplete,
     });
+  }
+
+  /** Returns the result of a stream, once its processes have had time to report their last work. */
+  measureStream(
+    run: Pick<MeasuredRun, "startedAtMs" | "gossipMs"> & { readonly endedAtMs: number },
+    hasExited: (slot: string, generation: number) => boolean,
+  ): StreamResult {
+    const unknown = (deliveriesNote: string) => ({ deliveries: null, deliveriesNote });
+    if (this.#hasGap) return unknown("events were dropped before they could be counted");
+    const silent = new Set<string>();
+    const killed = new Set<string>();
+    for (const [slot, generations] of this.#slots) {
+      if (this.#crashes.survivorsIn(slot) === 0) continue;
+      for (const [generation, { hasStopped, exit }] of generations) {
+        if (hasStopped) continue;
+        if (!hasExited(slot, generation)) silent.add(slot);
+        else if (exit.atMs >= run.startedAtMs) killed.add(slot);
+      }
+    }
+    if (silent.size > 0)
+      return unknown(`${formatList(sortNames(silent))} did not report the end of the run`);
+    // The robots stop at the end, so a later sample has only been rounded up or dated inexactly.
+    const samples = this.samples(hasExited).map((sample) => {
+      const copy = new TimelineSample(Math.min(sample.atMs, run.endedAtMs));
+      copy.add(sample);
+      return copy;
+    });
+    const robots = this.#crashes.survivors;
+    const deliveries = this.#deliveries!.measure({
+      bytes: this.#streamBytes,
+      redundantWords: samples.reduce((sum, sample) => sum + sample.redundantWords, 0),
+      totals: measure(samples, { ...run, robots, robotsEverComplete: 0, delivered: null }).end,
+    });
+    const deliveriesNote =
+      killed.size === 0
+        ? null
+        : `the figures lack whatever ${formatList(sortNames(killed))} did between a last report and a crash`;
+    return { deliveries, deliveriesNote };
   }
 
   /** Returns the samples so far in chronological order, including those for processes that exited. */
@@ -150,8 +216,13 @@ export class RunTimeline {
       hasReceived: false,
       completions: 0,
       exit: new TimelineSample(0),
+      hasStopped: false,
     };
     this.#slots.set(robot, generations.set(generation ?? 0, process));
     return process;
   }
+}
+
+function sortNames(names: Iterable<string>): string[] {
+  return [...names].sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
 }

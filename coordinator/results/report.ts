@@ -67,7 +67,7 @@ export class RunReport {
     const options = this.#options;
     this.#recording ??= new EventRecording({ ...options, startedAtMs, layout: options.config });
     const secret = pageSecret(options.config.secret.wordCount, options.preview);
-    if (hasWinner(options.config))
+    if (!options.config.protocol.isObserved)
       this.#words ??= new WordRecording(secret, startedAtMs, options.config);
     for (const event of this.#earlyEvents.splice(0)) this.onEvent(event);
   }
@@ -102,7 +102,7 @@ export class RunReport {
       kind: "runReport",
       title: `${result.run}: ${pluralize(config.robots, "robot")}, seed ${result.seed}${words ? `, ${size}` : ""}`,
       isGood: problems.length === 0,
-      verdict: (words ? verdictOf : observedVerdictOf)(result, problems),
+      verdict: (hasWinner(config) ? verdictOf : measuredVerdictOf)(result, problems),
       remarks: [
         ...problems,
         // If the run failed because gossip died out, a problem says so.
@@ -110,6 +110,11 @@ export class RunReport {
           ? [`The ${describeDieOut(diedOut, config.robots, recording.crashes.survivors)}.`]
           : []),
         ...this.remarks,
+        ...(result.deliveriesNote
+          ? [
+              `${result.deliveries ? "Note:" : "The deliveries are unknown, because"} ${result.deliveriesNote}.`,
+            ]
+          : []),
         ...(overload === null ? [] : [`Note: ${overload}.`]),
         ...(result.attempts > 1
           ? [
@@ -118,7 +123,9 @@ export class RunReport {
           : []),
         ...(!isGrouped && messageCount < messages.sent ? [samplingNote] : []),
         ...(words?.isFull
-          ? ["The secret and the paths omit the end of the run, because it was too long to record."]
+          ? [
+              "The words and their paths omit the end of the run, because it was too long to record.",
+            ]
           : []),
         ...this.#reproductionCaveats(result),
       ],
@@ -128,7 +135,7 @@ export class RunReport {
       figures: [
         ["hosts", formatThousands(result.hosts.length)],
         ["robots started", formatThousands(result.robotsStarted)],
-        ...(words ? convergenceFigures(result) : []),
+        ...(hasWinner(config) ? convergenceFigures(result) : []),
         ["startup", formatDuration(result.startupMs)],
         ["duration", formatDuration(elapsedMs)],
         ["restarts", formatThousands(restarts)],
@@ -200,7 +207,7 @@ function convergenceFigures(result: RunResult): ReportContent["figures"] {
   ];
 }
 
-function observedVerdictOf({ ending }: RunResult, problems: readonly string[]): string {
+function measuredVerdictOf({ ending }: RunResult, problems: readonly string[]): string {
   if (ending.kind === "stopped") return "The run was stopped";
   return ending.kind === "measured" && problems.length === 0
     ? capitalize(ending.reason)

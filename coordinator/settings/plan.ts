@@ -11,8 +11,9 @@ import type { RunOptions } from "../options.ts";
 import { BULLMQ_PERIOD_MS_MIN } from "../bullmq/ticks.ts";
 import { refuseProcessPauses } from "../host/pause.ts";
 import { canPauseProcesses } from "../../lib/platform/signal_process.ts";
-import { durationArgument, formatDuration } from "../../lib/format.ts";
+import { durationArgument, formatDuration, formatThousands } from "../../lib/format.ts";
 import { chooseLayout } from "./groups.ts";
+import { streamEndMs } from "../../lib/gossip/deliveries.ts";
 import { buildGraph } from "../../lib/gossip/topology.ts";
 import { plainSettings, type SettingValues } from "../../robots/settings.ts";
 import { resolveSettings, hasOwnSecret } from "./resolve.ts";
@@ -22,6 +23,9 @@ import { UserError } from "../../lib/platform/user_error.ts";
 
 /** The faults of a run without any fault option, so that a first run shows what gossip tolerates. */
 const DEMONSTRATION_FAULTS = { loss: 0.1, duplicate: 0.1, delayMs: 5 };
+
+/** Limit on robots times words in a stream. That takes 80 MB in the coordinator, and 50 MB in Redis. */
+const DELIVERIES_MAX = 5_000_000;
 
 /** The options of a real run that are not settings: its name, its machines and its output. */
 export interface LaunchOptions extends Pick<
@@ -66,6 +70,8 @@ export function planRun(given: SettingValues, launch: LaunchOptions): RunOptions
       `cannot schedule gossip every ${formatDuration(gossipMs)} with BullMQ: set --gossip-interval to at least ${durationArgument(BULLMQ_PERIOD_MS_MIN)} or use --ticks timer`,
       2,
     );
+  const streamMs = resolved.stream && streamEndMs(resolved.stream, wordCount);
+  if (streamMs !== undefined) checkStreamFits({ robots, wordCount, streamMs, timeoutMs });
   const load = { ...settings, secret: { wordCount, bytes: secret.length } };
   const grouped = { ...settings, ...chooseLayout(load, { hosted, expectedHosts }) };
   if (hosted > 0 && !canPauseProcesses()) refuseProcessPauses(faults, grouped, hostName);
@@ -74,7 +80,7 @@ export function planRun(given: SettingValues, launch: LaunchOptions): RunOptions
   return {
     ...grouped,
     ...(timeoutMs === undefined
-      ? defaultTimeouts(grouped, secret.length, buildGraph(topology, robots, seed))
+      ? defaultTimeouts({ ...grouped, streamMs }, secret.length, buildGraph(topology, robots, seed))
       : { timeoutMs }),
     given,
     automatic: automatic.filter((name) => given[name] === undefined),
@@ -91,16 +97,36 @@ export function planRun(given: SettingValues, launch: LaunchOptions): RunOptions
 
 /**
  * Checks whether a run gets the demonstration faults. Any fault setting turns them off, even
- * `--loss 0`. An observed run never has them, nor does one with a given network, because they would
- * distort its numbers.
+ * `--loss 0`. A run without a winner never has them, nor does one with a given network, because they
+ * would distort its numbers.
  */
 export function hasDemonstrationFaults(
   given: SettingValues,
-  run: Pick<RunOptions, "protocol">,
+  run: Pick<RunOptions, "protocol" | "stream">,
 ): boolean {
   return (
     hasWinner(run) &&
     (given.latency ?? given.mbitPerSec) === undefined &&
     !Object.entries(given).some(([name, value]) => value !== undefined && isFaultSetting(name))
   );
+}
+
+/** @throws UserError (exit code 2) if a stream is too large to measure, or longer than the timeout. */
+function checkStreamFits(run: {
+  robots: number;
+  wordCount: number;
+  streamMs: number;
+  timeoutMs: number | undefined;
+}): void {
+  const { robots, wordCount, streamMs, timeoutMs = Infinity } = run;
+  if (robots * wordCount > DELIVERIES_MAX)
+    throw new UserError(
+      `cannot measure a stream with real robots: --robots times --words must be at most ${formatThousands(DELIVERIES_MAX)}, got ${formatThousands(robots * wordCount)}`,
+      2,
+    );
+  if (timeoutMs <= streamMs)
+    throw new UserError(
+      `cannot use --timeout ${durationArgument(timeoutMs)} with --publish-every: the stream takes ${formatDuration(streamMs)} after the robots have loaded`,
+      2,
+    );
 }

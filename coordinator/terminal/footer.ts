@@ -6,6 +6,7 @@
  */
 import { pieceName } from "../../lib/knowledge.ts";
 import { pluralize, formatThousands, formatDuration, progressPercent } from "../../lib/format.ts";
+import { publishAtMs } from "../../lib/gossip/deliveries.ts";
 import type { RunView } from "./run_view.ts";
 import { type Glyphs, sparkline } from "../../ui/terminal/glyphs.ts";
 import { type TerminalLine, type TextSpan, span, wrapItems } from "../../ui/terminal/line.ts";
@@ -40,6 +41,25 @@ export function describeRound(
   const { round, robotsUp, missingReports } = last;
   const missing = missingReports > 0 ? `, ${pluralize(missingReports, "report")} missing` : "";
   return `round ${formatThousands(round)} of ${formatThousands(lastObservedRound(protocol))}, ${pluralize(robotsUp, "robot")} up${missing}`;
+}
+
+/** Says how far a stream is: `word 12 of 64, 108 of 576 deliveries`. */
+export function describeStreamProgress(
+  { config, tally, startedAtMs }: RunView,
+  nowMs: number,
+): string {
+  if (startedAtMs === undefined) return "the stream has not started";
+  const stream = config.stream!;
+  const { wordCount } = config.secret;
+  const sinceFirstMs = nowMs - startedAtMs - publishAtMs(stream, 0);
+  if (sinceFirstMs < 0) return "warming up";
+  const word = Math.floor(sinceFirstMs / stream.everyMs) + 1;
+  const stage =
+    word < wordCount
+      ? `word ${formatThousands(word)} of ${formatThousands(wordCount)}`
+      : "cooling down";
+  const { count, expected } = tally.deliveries!;
+  return `${stage}, ${formatThousands(count)} of ${formatThousands(expected)} deliveries`;
 }
 
 /** Tells the user how to start a paused run, or returns `undefined` if it is not paused. */
@@ -107,6 +127,11 @@ export function roundLine({ config, tally }: RunView): TerminalLine {
     label("progress"),
     span(describeRound(config, last), last?.missingReports ? "yellow" : undefined),
   ];
+}
+
+/** Renders the progress of a stream of words. */
+export function streamLine(view: RunView, nowMs: number): TerminalLine {
+  return [label("progress"), span(describeStreamProgress(view, nowMs))];
 }
 
 /** Renders the message counters, omitting fault counters that are zero. */

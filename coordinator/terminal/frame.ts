@@ -15,6 +15,7 @@ import {
   healthLines,
   messageLines,
   roundLine,
+  streamLine,
   type SpreadOptions,
 } from "./footer.ts";
 import { pluralize, formatDuration } from "../../lib/format.ts";
@@ -76,7 +77,7 @@ const STATE_STYLES: Record<RunState, TextStyle> = {
 export function frame(view: RunView, options: FrameOptions): TerminalLine[] {
   const { columns, glyphs, lines: linesMax } = options;
   const rows = robotRows(view);
-  const sections = (hasWinner(view.config) ? secretSections : observedSections)(view, options);
+  const sections = sectionsOf(view, options);
   const resultHeight = sections.result(sections.resultLinesMax).length;
   // The title and the progress line are always shown.
   let free = linesMax - 2;
@@ -125,13 +126,25 @@ export function frame(view: RunView, options: FrameOptions): TerminalLine[] {
     .map((line) => clipLine(line, columns, glyphs.ellipsis));
 }
 
-/** The parts of a frame that depend on whether the run has a winner. */
+/** The parts of a frame that depend on the kind of run. */
 interface Sections {
   readonly table: typeof robotLines;
   readonly tableLinesPreferred: number;
   readonly progress: TerminalLine;
   readonly result: (lines: number) => TerminalLine[];
   readonly resultLinesMax: number;
+}
+
+function sectionsOf(view: RunView, options: FrameOptions): Sections {
+  if (view.config.protocol.isObserved) return observedSections(view, options);
+  if (hasWinner(view.config)) return secretSections(view, options);
+  return {
+    table: robotLines,
+    tableLinesPreferred: TABLE_LINES_PREFERRED,
+    progress: streamLine(view, options.nowMs),
+    result: () => [],
+    resultLinesMax: 0,
+  };
 }
 
 function secretSections(view: RunView, options: FrameOptions): Sections {
@@ -179,7 +192,7 @@ function titleLine(
 /** Renders as many of the settings as fit on one line. */
 function settingsLine({ config }: RunView, columns: number, { separator }: Glyphs): TerminalLine {
   const { robots, gossipMs, copies, quietMs, protocol, topology } = config;
-  // With all parameters, the default protocol or an observed one would take most of the line.
+  // With all parameters, the default protocol or that of a measured run would take most of the line.
   const gossip = isAntiEntropy(protocol)
     ? `${protocol.parameters.exchange} with ${pluralize(protocol.parameters.fanout, "peer")}`
     : hasWinner(config)
@@ -188,6 +201,7 @@ function settingsLine({ config }: RunView, columns: number, { separator }: Glyph
   const parts = [
     pluralize(robots, "robot"),
     `${gossip} every ${formatDuration(gossipMs)}`,
+    ...(config.stream ? [`a word every ${formatDuration(config.stream.everyMs)}`] : []),
     ...(topology
       ? [`${protocol.isOverlay ? "starting from " : ""}${formatTopology(topology)}`]
       : []),

@@ -6,7 +6,13 @@
 import { pieceName } from "../../lib/knowledge.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
-import { describeKnown, describeNextStep, describePause, describeRound } from "./footer.ts";
+import {
+  describeKnown,
+  describeNextStep,
+  describePause,
+  describeRound,
+  describeStreamProgress,
+} from "./footer.ts";
 import {
   describeDown,
   describeObstacle,
@@ -93,7 +99,12 @@ function describeProgress(view: RunView): string {
   const { tally, state } = view;
   const nextStep = hasEnded(state) ? "waiting for the robots to exit" : describeNextStep(view);
   if (!hasWinner(view.config))
-    return [describeObserved(view), describeDown(tally), describeWaiting(tally), nextStep]
+    return [
+      view.config.stream ? describeStreamProgress(view, monotonicNowMs()) : describeObserved(view),
+      describeDown(tally),
+      describeWaiting(tally),
+      nextStep,
+    ]
       .filter(Boolean)
       .join("; ");
   // A count of zero is uninformative while robots start, and misleading once the file is written.
@@ -126,7 +137,7 @@ function describeEvent({ config, tally }: RunView, event: HearsayEvent): string 
   const crash = kind === "crashed" && tally.crashes.schedule[(event.batch ?? 0) - 1];
   if (crash) return `${formatList(crash.robots.map(robotName))} crashed for good`;
   // A group emits `converged` repeatedly. The progress line counts its robots instead.
-  if (kind === "converged" && groupSize(robot) === 1)
+  if (kind === "converged" && groupSize(robot) === 1 && hasWinner(config))
     return `${robot} knows every ${pieceName(config)}`;
   if (kind === "winner") return `${robot} is the winner`;
   if (kind === "hindered") return `${robot} ${event.reason}`;

@@ -153,6 +153,22 @@ export class DeliveryTally {
   }
 }
 
+/** Events count time in tenths of a millisecond, so that a day fits in 32 bits. */
+const RECEIPT_UNITS_PER_MS = 10;
+
+/** Encodes the arguments of {@linkcode DeliveryTally.add} for a `measured` event. */
+export function encodeReceipt(robot: number, word: number, atMs: number): number[] {
+  return [robot, word, Math.floor(atMs * RECEIPT_UNITS_PER_MS)];
+}
+
+/** Decodes the `receipts` of a `measured` event. */
+export function* decodeReceipts(
+  numbers: readonly number[],
+): Generator<[robot: number, word: number, atMs: number]> {
+  for (let i = 0; i + 2 < numbers.length; i += 3)
+    yield [numbers[i]!, numbers[i + 1]!, numbers[i + 2]! / RECEIPT_UNITS_PER_MS];
+}
+
 /** Describes the schedule of a stream in one phrase. */
 export function describeStream(stream: WordStream, wordCount: number): string {
   const warmUp =

@@ -45,6 +45,8 @@ export namespace hearsay {
             messageName: string;
             firstDeliveries: number;
             observation: string;
+            receipts: number[];
+            streamBytes: number;
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -86,6 +88,8 @@ export namespace hearsay {
                 messageName?: (string|null);
                 firstDeliveries?: (number|null);
                 observation?: (string|null);
+                receipts?: (number[]|null);
+                streamBytes?: (number|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = hearsay.v1.Event.$Properties;

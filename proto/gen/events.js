@@ -66,6 +66,8 @@ export const hearsay = $root.hearsay = (() => {
              * @property {string|null} [messageName] Event messageName
              * @property {number|null} [firstDeliveries] Event firstDeliveries
              * @property {string|null} [observation] Event observation
+             * @property {Array.<number>|null} [receipts] Event receipts
+             * @property {number|null} [streamBytes] Event streamBytes
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -98,6 +100,7 @@ export const hearsay = $root.hearsay = (() => {
                 this.samples = [];
                 this.completed = [];
                 this.histogram = [];
+                this.receipts = [];
                 if (p)
                     for (var ks = $Object.keys(p), i = 0; i < ks.length; ++i)
                         if (p[ks[i]] != null && ks[i] !== "__proto__")
@@ -385,6 +388,22 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.observation = "";
 
             /**
+             * Event receipts.
+             * @member {Array.<number>} receipts
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.receipts = $util.emptyArray;
+
+            /**
+             * Event streamBytes.
+             * @member {number} streamBytes
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.streamBytes = 0;
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -481,6 +500,11 @@ export const hearsay = $root.hearsay = (() => {
                     w.uint32(/* id 35, wireType 1 =*/281).double(m.firstDeliveries);
                 if (m.observation != null && $Object.hasOwnProperty.call(m, "observation") && m.observation !== "")
                     w.uint32(/* id 36, wireType 2 =*/290).string(m.observation);
+                if (m.receipts != null && m.receipts.length) {
+                    w.uint32(/* id 37, wireType 2 =*/298).uint32s(m.receipts);
+                }
+                if (m.streamBytes != null && $Object.hasOwnProperty.call(m, "streamBytes") && !$Object.is(m.streamBytes, 0))
+                    w.uint32(/* id 38, wireType 1 =*/305).double(m.streamBytes);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -837,6 +861,29 @@ export const hearsay = $root.hearsay = (() => {
                                 m.observation = v;
                             else
                                 delete m.observation;
+                            continue;
+                        }
+                    case 37: {
+                            if (u === 2) {
+                                if (!(m.receipts && m.receipts.length))
+                                    m.receipts = [];
+                                r.uint32s(m.receipts);
+                                continue;
+                            }
+                            if (u !== 0)
+                                break;
+                            if (!(m.receipts && m.receipts.length))
+                                m.receipts = [];
+                            m.receipts.push(r.uint32());
+                            continue;
+                        }
+                    case 38: {
+                            if (u !== 1)
+                                break;
+                            if (!$Object.is(v = r.double(), 0))
+                                m.streamBytes = v;
+                            else
+                                delete m.streamBytes;
                             continue;
                         }
                     }

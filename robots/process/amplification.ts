@@ -10,7 +10,6 @@ import type { MessageSource } from "../../lib/transport/transport.ts";
 import { ProtocolError } from "../protocols/runner.ts";
 import { entryTimeMs } from "../redis/redis_clock.ts";
 import type { RunConfig } from "../redis/run_config.ts";
-import { hasWinner } from "../protocols/choice.ts";
 
 /** Between two ticks, a robot may relay a broadcast for each word and robot, and this many messages more. */
 const EXTRA_MESSAGES_MAX = 1000;
@@ -38,7 +37,7 @@ export class Amplification {
     const rounds = 1 + Math.max(0, storedAtMs - this.#firstStoredAtMs) / gossipMs;
     const peers = protocol.isOverlay ? robots - 1 : neighbors;
     if (this.#added <= EXTRA_MESSAGES_MAX + peers * (secret.wordCount + robots * rounds)) return;
-    const detail = hasWinner(this.#config) ? " without new words" : "";
+    const detail = protocol.isObserved ? "" : " without new words";
     throw new ProtocolError(
       `message storm: it sent over ${formatThousands(this.#added)} messages between two ticks, in response to messages${detail}`,
     );

@@ -113,6 +113,10 @@ export class EventReporter extends EventBuffer {
   readonly timeline = new GossipTimeline();
   /** Number of words that survivors have got since the last batch, and never before in this process. */
   firstDeliveries = 0;
+  /** In a stream, the words that messages have brought to survivors since the last batch. */
+  readonly receipts: number[] = [];
+  /** In a stream, the bytes that survivors have sent since the last batch and the warm-up. */
+  streamBytes = 0;
   /** The numbers of the robots that have completed the secret since the last batch. */
   readonly #completed: number[] = [];
   #batches = 0;
@@ -253,10 +257,18 @@ export class EventReporter extends EventBuffer {
     const nowMs = Math.ceil(monotonicNowMs());
     const samples = this.timeline.drain(nowMs);
     if (samples.length === 0) return;
-    const { firstDeliveries } = this;
+    const { firstDeliveries, streamBytes } = this;
     const completed = this.#completed.splice(0);
-    const fields = { samples, completed, firstDeliveries, batch: ++this.#batches };
-    this.firstDeliveries = 0;
+    const receipts = this.receipts.splice(0);
+    const fields = {
+      samples,
+      completed,
+      firstDeliveries,
+      ...(receipts.length > 0 && { receipts }),
+      ...(streamBytes > 0 && { streamBytes }),
+      batch: ++this.#batches,
+    };
+    this.firstDeliveries = this.streamBytes = 0;
     this.add("measured", nowMs, { alone: true, fields });
   }
 

@@ -63,6 +63,13 @@ for i = 2, #ARGV do redis.call('RPUSH', KEYS[1], ARGV[i]) end
 redis.call('LTRIM', KEYS[1], -${LOG_LINES_MAX}, -1)
 redis.call('PEXPIRE', KEYS[1], ${KEY_TTL_MS})`;
 
+/** The facts about a run on which the text of its events depends. */
+interface EventWording {
+  readonly pieceName: string;
+  readonly hasWords: boolean;
+  readonly hasWinner: boolean;
+}
+
 /**
  * Appends events in order. Their timestamps must come from {@linkcode monotonicNowMs}.
  *
@@ -73,10 +80,7 @@ export async function appendEvents(
   redis: RedisClient,
   keys: RunKeys,
   events: readonly HearsayEvent[],
-  attempt?: Pick<Attempt, "id" | "clock"> & {
-    readonly pieceName?: string;
-    readonly hasWinner?: boolean;
-  },
+  attempt?: Pick<Attempt, "id" | "clock"> & Partial<EventWording>,
 ): Promise<void> {
   if (events.length === 0) return;
   const pipeline = redis.pipeline();
@@ -86,7 +90,7 @@ export async function appendEvents(
   const lines: string[] = [];
   for (const event of events) {
     const { kind, robot, count = 1 } = event;
-    const text = eventText(event, attempt?.pieceName ?? "word", attempt?.hasWinner ?? true);
+    const text = eventText(event, attempt);
     if (LOGGED_KINDS.has(kind)) lines.push(text);
     const body = Buffer.from(encodeEvent({ ...event, sentAtMs }, nowMs));
     const fields = [
@@ -180,11 +184,12 @@ export function eventOf({ id, body }: StreamEntry, offsetMs = 0): HearsayEvent |
 }
 
 /** Describes an event to people who read the stream. The text has no words of the secret. */
-function eventText(event: HearsayEvent, unit: string, showsProgress: boolean): string {
+function eventText(event: HearsayEvent, wording: Partial<EventWording> = {}): string {
+  const { pieceName: unit = "word", hasWords = true, hasWinner = true } = wording;
   const { known, total } = event;
   const average = groupSize(event.robot) > 1 ? " on average" : "";
   const progress = total ? ` (has ${known ?? 0} of ${total} ${unit}s${average})` : "";
-  const text = sentenceOf(event, unit) + (showsProgress ? progress + indexesText(event) : "");
+  const text = sentenceOf(event, unit, hasWinner) + (hasWords ? progress + indexesText(event) : "");
   return text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}...` : text;
 }
 
@@ -196,7 +201,7 @@ function indexesText({ learned }: HearsayEvent): string {
   return `: ${ranges(indexes, TEXT_LENGTH_MAX)}${rest}`;
 }
 
-function sentenceOf(event: HearsayEvent, unit: string): string {
+function sentenceOf(event: HearsayEvent, unit: string, hasWinner: boolean): string {
   const { kind, robot, host, reason } = event;
   const subject = robot || (host ? `host ${host}` : "the run");
   const update = observedUpdateOf(event);
@@ -207,12 +212,13 @@ function sentenceOf(event: HearsayEvent, unit: string): string {
   if (kind === "warning") return `warning: ${subject}: ${reason}`;
   if (kind === "hindered" && reason) return `${subject} ${reason}`;
   const details = [reason, event.remedy].filter(Boolean).join("; ");
-  return `${subject} ${predicateOf(event, unit)}${details && `: ${details}`}`;
+  return `${subject} ${predicateOf(event, unit, hasWinner)}${details && `: ${details}`}`;
 }
 
 function predicateOf(
   { kind, robot, count, peers, cause, reason, file, messageName }: HearsayEvent,
   unit: string,
+  hasWinner: boolean,
 ): string {
   const counted = (noun: string, preposition = "to"): string =>
     pluralize(count ?? 1, noun) + (peers?.length ? ` ${preposition} ${peers.join(", ")}` : "");
@@ -232,13 +238,16 @@ function predicateOf(
     case "rejected":
       return `could not deliver ${counted("message")}`;
     case "merged":
+      if (peers?.[0] === robot) return `published ${pluralize(count ?? 1, unit)}`;
       return `learned ${counted(unit, "from")}`;
     case "ticked":
       return `ran ${counted("gossip round")}`;
     case "converged":
       return groupSize(robot) > 1
         ? `has ${counted("more complete robot")}`
-        : "completed the secret";
+        : hasWinner
+          ? "completed the secret"
+          : `knows every ${unit}`;
     case "quiescent":
       return "finished its quiet period";
     case "winner":

@@ -97,19 +97,23 @@ export class RosterStore {
     return this.#readNumbers(this.#attempt.keys.generations, robots);
   }
 
-  /** Records that `robots` have started their protocol with their share. Idempotent. */
-  async markPublished(robots: readonly RobotId[]): Promise<void> {
+  /** Stores how many words of its share each robot has passed to its protocol. Idempotent. */
+  async setPublished(counts: ReadonlyMap<RobotId, number>): Promise<void> {
     const attempt = this.#attempt;
     await Promise.all(
-      fieldBatches(robots).map((batch) =>
-        attempt.write("HSET", attempt.keys.published, ...batch.flatMap((robot) => [robot, 1])),
+      fieldBatches([...counts.keys()]).map((batch) =>
+        attempt.write(
+          "HSET",
+          attempt.keys.published,
+          ...batch.flatMap((robot) => [robot, counts.get(robot)!]),
+        ),
       ),
     );
   }
 
-  /** Returns those `robots` that were passed to {@linkcode markPublished}. */
-  async published(robots: readonly RobotId[]): Promise<Set<RobotId>> {
-    return new Set((await this.#readNumbers(this.#attempt.keys.published, robots)).keys());
+  /** Returns the counts of {@linkcode setPublished} for those `robots` that have one. */
+  published(robots: readonly RobotId[]): Promise<Map<RobotId, number>> {
+    return this.#readNumbers(this.#attempt.keys.published, robots);
   }
 
   async #readNumbers(key: string, robots: readonly RobotId[]): Promise<Map<RobotId, number>> {

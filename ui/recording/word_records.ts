@@ -108,6 +108,10 @@ export class WordRecording {
         generation: event.generation ?? 0,
         words: wordRanges(indexesOf(event.learned)),
         known: event.known ?? 0,
+        // A robot that publishes a word learns it from itself, without a message.
+        ...(event.peers?.[0] === event.robot && {
+          from: { robot: event.robot, generation: event.generation ?? 0 },
+        }),
         ...(id && { from: senderOf(id), message: indexOf(id) }),
       };
     });

@@ -32,6 +32,7 @@ async function setUp(config: Partial<RunConfig> = {}) {
     received: context.reporter.counter("received"),
     onStart: vi.fn<RobotServices["onStart"]>(),
     onLearned() {},
+    onPublish() {},
     onDone: vi.fn<RobotServices["onDone"]>(),
     onProtocolError() {},
     onPanic: vi.fn<RobotServices["onPanic"]>(),
