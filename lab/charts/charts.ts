@@ -30,9 +30,11 @@ import {
   type ExperimentSummary,
   type Factor,
   formatMeasure,
+  formatUnreached,
   type MeasureName,
   measureOf,
   shortLevels,
+  UNREACHED_NOTE,
 } from "./summary.ts";
 
 /** Instead of `coverage`, an observed experiment has a curve for each name, such as `curve-error`. */
@@ -79,7 +81,9 @@ export function chartFigure(summary: ExperimentSummary, name: ChartName, view: C
       "In a dashed mean, runs that have ended keep their last value, and runs without a value are omitted.",
     marks.some(({ isPartial }) => isPartial) &&
       "A hollow point marked n/N shows a mean of only the n runs out of N that have a value.",
-    marks.some((mark) => mark.kind === "missing") &&
+    marks.some(({ kind: markKind, label }) => markKind === "missing" && label?.includes("∞")) &&
+      UNREACHED_NOTE,
+    marks.some(({ kind: markKind, label }) => markKind === "missing" && !label?.includes("∞")) &&
       "0/N means that none of the N runs has a value.",
     [figure.x, figure.y].some(({ type, ticks }) => type === "log" && ticks[0]![0] === 0) &&
       "Zero is drawn apart, at the start of the log scale.",
@@ -106,15 +110,13 @@ export function withDefaults(summary: ExperimentSummary, view: ChartView): Resol
   const [factor] = summary.factors.toSorted(
     (a, b) => (b.numbers?.length ?? 0) - (a.numbers?.length ?? 0),
   );
-  return {
-    measure,
-    factor: factor?.name ?? "",
-    cost:
-      measureOf(measure, summary).kind === "reliability"
-        ? "traffic"
-        : (chartedCosts(summary)[0] ?? "messages_per_robot"),
-    ...view,
-  };
+  return { measure, factor: factor?.name ?? "", cost: defaultCost(summary, measure), ...view };
+}
+
+function defaultCost(summary: ExperimentSummary, measure: MeasureName): MeasureName {
+  if (summary.isStream) return "bytes_per_delivery";
+  if (measureOf(measure, summary).kind === "reliability") return "traffic";
+  return chartedCosts(summary)[0] ?? "messages_per_robot";
 }
 
 type ChartContent = Omit<Figure, "subtitle" | "notes">;
@@ -208,7 +210,11 @@ function coverageChart(summary: ExperimentSummary, view: ResolvedView): ChartCon
     coverage.map(([timeMs]) => timeMs),
   );
   const isLog = view.isLogX ?? needsLogScale(curves.map((times) => times.at(-1) ?? 0));
-  const x = valueAxis("time (ms)", curves.flat(), isLog);
+  const x = valueAxis(
+    summary.isStream ? "age of the word (ms)" : "time (ms)",
+    curves.flat(),
+    isLog,
+  );
   const layout = arrange(summary, NO_FACTOR, color === NO_FACTOR ? along : color, (rows) =>
     rows.flatMap((row): FigureMark[] => {
       const { coverage = [], mode, runs, statuses } = row;
@@ -220,17 +226,18 @@ function coverageChart(summary: ExperimentSummary, view: ResolvedView): ChartCon
         tooltip: describeCombination(row),
         legend: `mean of the ${mode} runs that did not fail`,
       };
-      return [mean, ...runLines(row, summary.targetCoverage!)];
+      return [mean, ...runLines(row, summary.targetCoverage ?? 1)];
     }),
   );
   const ticks = [0, 0.25, 0.5, 0.75, 1];
   const y = numericAxis(
-    "highest coverage so far",
+    summary.isStream ? "delivered" : "highest coverage so far",
     ticks,
     ticks.map((tick) => `${100 * tick}%`),
     false,
   );
-  return { ...layout, title: "coverage over time", x, y };
+  const title = summary.isStream ? "coverage against the age of a word" : "coverage over time";
+  return { ...layout, title, x, y };
 }
 
 /** Draws a rise of more than one percent as a step, because it happened at once, as in a synchronous round. */
@@ -310,9 +317,10 @@ function costChart(summary: ExperimentSummary, view: ResolvedView): ChartContent
   const { along, color } = assignFactors(summary, view);
   const { kind } = measureOf(view.measure, summary);
   const isResidue = kind === "reliability" && view.measure === "residue";
-  const isOutcome = kind === "reliability" || kind === "observed";
+  const isOutcome = !summary.isStream && (kind === "reliability" || kind === "observed");
+  const latency = kind === "latency" ? view.measure : "p50_latency_ms";
   const speed = view.measure.endsWith("time_ms") ? "time_ms" : "rounds";
-  const x = isOutcome ? view.cost : speed;
+  const x = isOutcome ? view.cost : summary.isStream ? latency : speed;
   const y = isOutcome ? view.measure : view.cost;
   const names = shortLevels(along);
   const layout = arrange(summary, along, color, (rows) => {
@@ -406,7 +414,11 @@ function meanMark(
 ): FigureMark {
   const runs = Math.min(...measures.map((measure) => row.estimates[measure]?.runs ?? 0));
   const isPartial = runs < row.runs;
-  const label = [name, isPartial && formatCount(row, runs)].filter(Boolean).join(": ");
+  const unreached = measures.map((measure) => formatUnreached(row, measure)).find(Boolean);
+  const count = unreached
+    ? unreached + (row.mode === "real" ? " real" : "")
+    : formatCount(row, runs);
+  const label = [name, isPartial && count].filter(Boolean).join(": ");
   if (runs === 0) return { kind: "missing", points, label };
   const values = measures.map((measure) => `${measure} ${formatMeasure(row, measure)}`);
   const mark = {

@@ -15,10 +15,12 @@ import {
   type ExperimentSummary,
   explainCosts,
   formatMeasure,
+  formatUnreached,
   measureNames,
   type MeasureName,
   measureOf,
   statusesOf,
+  UNREACHED_NOTE,
 } from "./summary.ts";
 import { FIGURE_STYLE } from "./theme.ts";
 
@@ -85,8 +87,9 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
       <h2>All combinations</h2>
       <p class="hint">
         Each value is a mean with its 95% confidence
-        interval${curves ? "" : ", which is Wilson's for a probability"}. If only some runs have a
-        value, their count follows it. ${explainCosts(summary)}
+        interval${curves || summary.isStream ? "" : ", which is Wilson's for a probability"}. If
+        only some runs have a value, their count follows it. ${explainCosts(summary)}
+        ${summary.isStream && UNREACHED_NOTE}
       </p>
       <div class="wide" tabindex="0">
         <table>
@@ -141,6 +144,8 @@ function tableRow(
   const isClean =
     row.statuses[statusesOf(summary)[0]] === row.runs && row.runsOverloaded + runsMarked === 0;
   const estimates = measures.map((name) => {
+    const unreached = formatUnreached(row, name);
+    if (unreached) return html`<strong>${unreached}</strong>`;
     const estimate = row.estimates[name];
     const runs = estimate?.runs ?? 0;
     return [

@@ -43,8 +43,20 @@ const MEASURES = {
   p99_time_ms: { label: "time (ms) to 99% coverage", kind: "milestone" },
 } as const;
 
+/**
+ * The measurements of a stream of words. A `latency` is infinite in a run that misses too many
+ * deliveries, and then has no mean.
+ */
+const STREAM_MEASURES = {
+  delivered: MEASURES.delivered,
+  p50_latency_ms: { label: "median latency (ms)", kind: "latency" },
+  p99_latency_ms: { label: "99th-percentile latency (ms)", kind: "latency" },
+  duplicates_per_delivery: { label: "duplicates per delivery", kind: "cost" },
+  bytes_per_delivery: { label: "bytes per delivery", kind: "cost" },
+} as const;
+
 /** A built-in measurement, or a name that an observer returns. */
-export type MeasureName = keyof typeof MEASURES | (string & {});
+export type MeasureName = keyof typeof MEASURES | keyof typeof STREAM_MEASURES | (string & {});
 
 export const MEASURE_NAMES = Object.keys(MEASURES) as MeasureName[];
 
@@ -65,6 +77,8 @@ const SECRET_STATUSES = ["converged", "died-out", "disconnected", "timed-out", "
 
 /** Unlike a failed run, one that timed out or had a violation keeps its values. */
 const OBSERVED_STATUSES = ["measured", "timed-out", "violated", "failed"] as const;
+
+const STREAM_STATUSES = ["measured", "failed"] as const;
 
 export type RowStatus = (typeof SECRET_STATUSES | typeof OBSERVED_STATUSES)[number];
 
@@ -129,6 +143,8 @@ export interface CombinationSummary {
   /** Mean number of robots that do not crash for good. Absent if every run failed. */
   readonly survivors?: number | undefined;
   readonly costPeriod: CostPeriod;
+  /** In a stream: for each latency that some runs did not reach, their number. It has no estimate. */
+  readonly runsUnreached?: Partial<Record<MeasureName, number>>;
   /** A measurement that no run has is absent. */
   readonly estimates: Partial<Record<MeasureName, MeanEstimate>>;
   /** The values that theory predicts. Only simulated combinations that meet its assumptions have any. */
@@ -136,6 +152,7 @@ export interface CombinationSummary {
   /**
    * The highest coverage reached so far, as a fraction, averaged over all runs that did not fail.
    * It has up to 101 points in chronological order, and is 0 before the first. Observed runs have none.
+   * In a stream, it is the delivered fraction against the age of a word.
    */
   readonly coverage?: readonly (readonly [timeMs: number, fraction: number])[];
   /** For each run that the coverage chart draws, the times at which it reached 1%, 2% and so on. */
@@ -158,6 +175,8 @@ export interface ExperimentSummary {
   readonly targetCoverage?: number;
   /** Every name that an observer has returned. It replaces `targetCoverage` if the runs are observed. */
   readonly observedNames?: readonly string[];
+  /** Present instead of `targetCoverage` if the words are published over time. */
+  readonly isStream?: true;
   /** Whether robots crash for good in any combination. */
   readonly hasPermanentCrashes: boolean;
   /** The measurement to show first. */
@@ -173,18 +192,26 @@ export interface ExperimentSummary {
 }
 
 /** The part of a summary that determines its measurements and statuses. */
-export type ExperimentSubject = Pick<ExperimentSummary, "observedNames">;
+export type ExperimentSubject = Pick<ExperimentSummary, "observedNames" | "isStream">;
 
 /** Returns the measurements of an experiment, in the order of their columns. */
-export function measureNames({ observedNames }: ExperimentSubject): readonly MeasureName[] {
+export function measureNames({
+  observedNames,
+  isStream,
+}: ExperimentSubject): readonly MeasureName[] {
+  if (isStream) return Object.keys(STREAM_MEASURES);
   return observedNames ? [...observedNames, ...TOTAL_NAMES] : MEASURE_NAMES;
 }
 
 /** Returns the label and kind of a measurement. An observer's number is known only by its name. */
 export function measureOf(
   name: MeasureName,
-  { observedNames }: ExperimentSubject,
-): { label: string; kind: "speed" | "cost" | "reliability" | "milestone" | "observed" } {
+  { observedNames, isStream }: ExperimentSubject,
+): {
+  label: string;
+  kind: "speed" | "cost" | "reliability" | "milestone" | "latency" | "observed";
+} {
+  if (isStream) return STREAM_MEASURES[name as keyof typeof STREAM_MEASURES];
   if (observedNames && !TOTAL_NAMES.includes(name)) return { label: name, kind: "observed" };
   if (observedNames && name === "rounds")
     return { label: "rounds (ticks per robot)", kind: "speed" };
@@ -194,7 +221,9 @@ export function measureOf(
 /** Returns the statuses that the runs of an experiment can have. The first one is success. */
 export function statusesOf({
   observedNames,
+  isStream,
 }: ExperimentSubject): readonly [RowStatus, ...RowStatus[]] {
+  if (isStream) return STREAM_STATUSES;
   return observedNames ? OBSERVED_STATUSES : SECRET_STATUSES;
 }
 
@@ -207,11 +236,13 @@ export function costColumn(name: CostName): SnakeCase<CostName> {
 export function describeMeasure(name: MeasureName, summary: ExperimentSummary): string {
   const { targetCoverage, hasPermanentCrashes } = summary;
   const { label, kind } = measureOf(name, summary);
+  const neutralLabel = hasPermanentCrashes ? label : label.replace("survivor", "robot");
+  if (summary.isStream) return neutralLabel;
   if (targetCoverage === undefined)
     return kind === "observed" ? `final ${label}` : `${label} until the end`;
   const toTarget = targetCoverage === 1 ? "to converge" : `to ${100 * targetCoverage}% coverage`;
   if (kind === "speed") return `${label} ${toTarget}`;
-  if (kind !== "cost") return hasPermanentCrashes ? label : label.replace("survivor", "robot");
+  if (kind !== "cost") return neutralLabel;
   const periods = costPeriods(summary).map((period) =>
     period === "total" ? "in total" : toTarget,
   );
@@ -237,12 +268,26 @@ export function costPeriods({ combinations }: ExperimentSummary): CostPeriod[] {
 
 /** Returns a sentence that says what the costs of an experiment include. */
 export function explainCosts(summary: ExperimentSummary): string {
+  if (summary.isStream)
+    return `Costs are those of the ${summary.hasPermanentCrashes ? "survivors" : "robots"} after the warm-up, divided by the deliveries.`;
   const periods = costPeriods(summary);
   const start = `Costs are per ${summary.hasPermanentCrashes ? "survivor" : "robot"}`;
   if (summary.observedNames) return `${start}, until the last observation.`;
   if (periods.length > 1)
     return `${start}: "total" counts until gossip stopped, and "to converge" only until the run converged.`;
   return `${start}, ${periods[0] === "total" ? "in total until gossip stopped" : "until the run converged"}.`;
+}
+
+/** Explains {@linkcode formatUnreached}. */
+export const UNREACHED_NOTE =
+  "A missing delivery is infinitely late: ∞ in n/N means that n of N runs missed too many to reach the percentile.";
+
+/** Says in how many runs a latency was infinite, or returns `undefined` if it was in none. */
+export function formatUnreached(
+  { runsUnreached, runs }: CombinationSummary,
+  name: MeasureName,
+): string | undefined {
+  return runsUnreached?.[name] ? `∞ in ${runsUnreached[name]}/${runs}` : undefined;
 }
 
 /** Formats a combination's estimate of a measurement, which must exist. */

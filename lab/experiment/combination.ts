@@ -36,7 +36,7 @@ export interface Combination {
 /** Returns the settings of a combination's real runs, which must be comparable to simulated ones. */
 export function realSettings(combination: Combination): SettingValues {
   const { settings, simulation } = combination;
-  if (isObserved(combination)) return settings;
+  if (!hasWinner(simulation.series.base)) return settings;
   return {
     ...(!hasOwnSecret(settings) && { words: simulation.series.base.words }),
     // Without a fault setting, a real run would have the demonstration faults.
@@ -68,12 +68,18 @@ export function checkCombination<T>(levels: Combination["levels"], check: () => 
 
 /** Checks whether an observer measures the runs. All combinations of an experiment agree on this. */
 export function isObserved({ simulation }: Combination): boolean {
-  return !hasWinner(simulation.series.base);
+  return simulation.series.base.protocol.isObserved === true;
 }
 
-/** Checks whether a run ends at its target coverage. Otherwise, it lasts until gossip stops. */
+/** Checks whether the words are published over time. All combinations of an experiment agree on this. */
+export function isStream({ simulation }: Combination): boolean {
+  return simulation.series.base.stream !== undefined;
+}
+
+/** Checks whether a run ends at its target coverage. Otherwise, it lasts until gossip stops, or has a set length. */
 export function endsAtTarget({ simulation }: Combination): boolean {
-  return simulation.series.base.protocol.promisesConvergence;
+  const { base } = simulation.series;
+  return hasWinner(base) && base.protocol.promisesConvergence;
 }
 
 /** Returns the part of a combination's runs that their costs cover. */

@@ -8,7 +8,7 @@ import { durationArgument } from "../../lib/format.ts";
 import { CURVE_COLUMNS } from "../../lib/gossip/observation.ts";
 import { type ExperimentSummary, measureNames } from "../charts/summary.ts";
 import { costPeriodOf } from "./combination.ts";
-import type { RowJournal, RunBatch } from "./rows.ts";
+import { isUnreached, type RowJournal, type RunBatch } from "./rows.ts";
 
 const UNLIMITED = { dropped: 0, backlog: 0, saturated: 0 };
 
@@ -19,7 +19,7 @@ export function csvText(
   summary: ExperimentSummary,
 ): string {
   const measures = measureNames(summary);
-  const ifSecret = (cell: CsvCell): CsvCell[] => (summary.observedNames ? [] : [cell]);
+  const ifSecret = (cell: CsvCell): CsvCell[] => (summary.targetCoverage ? [cell] : []);
   const ifObserved = (cell: CsvCell): CsvCell[] => (summary.observedNames ? [cell] : []);
   const hasBandwidth = batches.some(({ combination }) => combination.settings.mbitPerSec);
   const ifBandwidth = (...cells: CsvCell[]): CsvCell[] => (hasBandwidth ? cells : []);
@@ -53,7 +53,7 @@ export function csvText(
         ...ifObserved(row.missingReports),
         row.survivors,
         ...ifSecret(costPeriodOf(batch.combination)),
-        ...measures.map((name) => row.values[name]),
+        ...measures.map((name) => (isUnreached(row, name, summary) ? Infinity : row.values[name])),
         row.notes.join("; "),
         row.directory,
         `${batch.command} --seed ${seed}${repeatTimeoutMs ? ` --timeout ${durationArgument(repeatTimeoutMs)}` : ""}`,

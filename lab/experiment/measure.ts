@@ -5,13 +5,24 @@
  */
 import { quote } from "../../lib/format.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { MEASURE_NAMES, measureOf, TOTAL_NAMES } from "../charts/summary.ts";
+import { MEASURE_NAMES, measureNames, measureOf, TOTAL_NAMES } from "../charts/summary.ts";
 import type { RowJournal, RunBatch } from "./rows.ts";
 
 /** The page also offers the milestones, but only `--coverage` makes a run end at one of them. */
 export const SECRET_MEASURES = MEASURE_NAMES.filter(
   (name) => measureOf(name, {}).kind !== "milestone",
 );
+
+export const STREAM_MEASURE_NAMES = measureNames({ isStream: true });
+
+/** @throws UserError (exit code 2) if a stream of words does not have this measurement. */
+export function checkStreamMeasure(measure: string): void {
+  if (!STREAM_MEASURE_NAMES.includes(measure))
+    throw new UserError(
+      `with --publish-every, ${describeUnknown(measure, STREAM_MEASURE_NAMES)}`,
+      2,
+    );
+}
 
 /** @throws UserError (exit code 2) if runs that spread a secret do not have this measurement. */
 export function checkSecretMeasure(measure: string, coverage: number): void {

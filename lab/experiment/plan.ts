@@ -198,7 +198,10 @@ function areObserved(
   const protocols = Array.from(
     Map.groupBy(choices, ({ protocol }) => protocol),
     ([protocol, [first]]) =>
-      checkCombination(levelsOf(first!), () => resolveSettings({ protocol }, "simulated").protocol),
+      checkCombination(levelsOf(first!), () => {
+        const { publishEveryMs } = first!;
+        return resolveSettings({ protocol, publishEveryMs }, "simulated").protocol;
+      }),
   );
   const observed = protocols.find((protocol) => !hasWinner({ protocol }));
   const other = protocols.find((protocol) => hasWinner({ protocol }));
@@ -216,15 +219,16 @@ function simulatedSettings(
   { comparesFaults, isObserved }: { comparesFaults: boolean; isObserved: boolean },
 ): SettingValues {
   const settings = { ...pickSettings(given, "simulated") };
+  const hasFixedLength = isObserved || settings.publishEveryMs !== undefined;
   // The simulator refuses groups where they have no effect, but real robots may still need them.
   if (real && !hasPeerBlocks(settings)) settings.robotsPerProcess = undefined;
-  // An observed simulation has a fixed length, so a timeout concerns only the real runs.
-  if (real && isObserved) settings.timeoutMs = undefined;
+  // If a simulation has a fixed length, a timeout concerns only the real runs.
+  if (real && hasFixedLength) settings.timeoutMs = undefined;
   if (comparesFaults && !hasFaults(settings)) {
     // The baseline has no faults to end. It needs as much time as the runs with faults get, because
     // faults would otherwise seem to help a slow protocol.
     settings.faultMs = undefined;
-    if (settings.deadlineMs === undefined && !isObserved)
+    if (settings.deadlineMs === undefined && !hasFixedLength)
       settings.timeoutMs ??= defaultTimeoutMs(planSimulation(settings).series.base);
   }
   return settings;

@@ -22,12 +22,15 @@ import {
   type ObservedRound,
   type RunObservation,
 } from "../../lib/gossip/observation.ts";
+import { type DeliveryMeasurements, NO_WORD_SENT } from "../../lib/gossip/deliveries.ts";
 import type { GossipResult, RunEnding } from "../../lib/gossip/result.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import {
   type CombinationSummary,
   costColumn,
+  type ExperimentSubject,
   type MeasureName,
+  measureOf,
   type RowStatus,
 } from "../charts/summary.ts";
 import { type Combination, endsAtTarget } from "./combination.ts";
@@ -45,7 +48,7 @@ export interface ExperimentRow {
   /** Number of robots that do not crash for good. Absent if the run failed. */
   readonly survivors?: number;
   readonly values: Partial<Record<MeasureName, number | undefined>>;
-  /** The times at which each percentage of the survivors first had the secret. */
+  /** The times at which each percentage of the survivors first had the secret, or in a stream, a word. */
   readonly coverageMs: readonly number[];
   /** The names that an observer has returned, with or without a value. */
   readonly names?: readonly string[];
@@ -113,7 +116,15 @@ export function rowOf(...[result, ...rest]: Parameters<typeof measuredRow>): Exp
 }
 
 function measuredRow(
-  { ending, measurements, diedOut, hasStopped, observation }: GossipResult,
+  {
+    ending,
+    measurements,
+    diedOut,
+    hasStopped,
+    observation,
+    deliveries,
+    payloadMessages,
+  }: GossipResult,
   details: Pick<ExperimentRow, "coverageMs" | "notes"> & { readonly neverFired: readonly string[] },
   combination: Combination,
   targetCoverage: number,
@@ -123,6 +134,10 @@ function measuredRow(
     ...details.neverFired.map((rule) => `this fault never fired: ${rule}`),
   ];
   if (observation) return observedRow(observation, ending, notes);
+  if (deliveries && ending.kind !== "measured")
+    return failedRow(notes[0] ?? "the run did not reach its end");
+  if (deliveries)
+    return streamRow(deliveries, payloadMessages > 0 ? notes : [NO_WORD_SENT, ...notes]);
   if (measurements === null) return failedRow("Redis dropped events before they were counted");
   const reading = measurements[TARGET_READINGS.get(targetCoverage)!];
   // A run may overshoot its target before it stops. Keeping that part would favor the fast runs.
@@ -160,6 +175,29 @@ function measuredRow(
     coverageMs: details.coverageMs.slice(0, 100 * coverageMax),
     notes,
   };
+}
+
+function streamRow(deliveries: DeliveryMeasurements, notes: readonly string[]): ExperimentRow {
+  const { survivors, delivered, p50Ms, p99Ms, duplicates, bytes, coverageMs } = deliveries;
+  const values = {
+    delivered,
+    p50_latency_ms: p50Ms ?? undefined,
+    p99_latency_ms: p99Ms ?? undefined,
+    duplicates_per_delivery: duplicates ?? undefined,
+    bytes_per_delivery: bytes ?? undefined,
+  };
+  return { status: "measured", survivors, values, coverageMs, notes };
+}
+
+/** Checks whether a latency is infinite, which a row cannot store as JSON. */
+export function isUnreached(
+  { status, values }: Pick<ExperimentRow, "status" | "values">,
+  name: MeasureName,
+  subject: ExperimentSubject,
+): boolean {
+  return (
+    status !== "failed" && values[name] === undefined && measureOf(name, subject).kind === "latency"
+  );
 }
 
 function observedRow(

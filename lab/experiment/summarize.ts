@@ -15,11 +15,17 @@ import {
   measureOf,
   statusesOf,
 } from "../charts/summary.ts";
-import { costPeriodOf, isObserved } from "./combination.ts";
+import { costPeriodOf, isObserved, isStream } from "./combination.ts";
 import { summarizeCurves } from "./curves.ts";
 import { estimateMean, estimateProbability } from "./estimates.ts";
 import { hideSecret } from "../sweep/plan.ts";
-import { type ExperimentRow, failureKey, type RowJournal, type RunBatch } from "./rows.ts";
+import {
+  type ExperimentRow,
+  failureKey,
+  isUnreached,
+  type RowJournal,
+  type RunBatch,
+} from "./rows.ts";
 import {
   formatSetting,
   SETTINGS,
@@ -54,9 +60,12 @@ export function summarize(
   const hasPermanentCrashes = batches.some(({ combination }) =>
     combination.simulation.series.base.plan.rules.some(({ kind }) => kind === "crash-stop"),
   );
-  const subject = isObserved(batches[0]!.combination)
+  const first = batches[0]!.combination;
+  const subject: ExperimentSubject & Pick<ExperimentSummary, "targetCoverage"> = isObserved(first)
     ? { observedNames: journal.observedNames(batches) }
-    : { targetCoverage };
+    : isStream(first)
+      ? { isStream: true }
+      : { targetCoverage };
   const allRows = batches.flatMap((batch) => journal.rowsOf(batch));
   // If survivors are missed, the rounds describe only the lucky runs, or none at all.
   const missesSurvivors =
@@ -66,6 +75,7 @@ export function summarize(
   const measure =
     chosenMeasure ??
     (subject.observedNames && firstInformative([...subject.observedNames, "rounds"], allRows)) ??
+    (subject.isStream && highestLatency(batches, journal)) ??
     (missesSurvivors ? "delivered" : "rounds");
   const rankOf = ({ values }: ExperimentRow): number => values[measure] ?? -Number.MAX_VALUE;
   // An observer's number may have the name of a parameter that the experiment varies.
@@ -103,11 +113,11 @@ export function summarize(
       };
       return [{ ...common, observed, predictions: {} }];
     }
-    const prediction =
-      mode === "simulated"
-        ? predict(base, targetCoverage, common.estimates.traffic?.mean)
-        : undefined;
-    if (mode === "simulated") theoryNotes.add(prediction?.source ?? THEORY_SCOPE);
+    const mayHaveTheory = mode === "simulated" && !subject.isStream;
+    const prediction = mayHaveTheory
+      ? predict(base, targetCoverage, common.estimates.traffic?.mean)
+      : undefined;
+    if (mayHaveTheory) theoryNotes.add(prediction?.source ?? THEORY_SCOPE);
     return [
       {
         ...common,
@@ -130,6 +140,15 @@ export function summarize(
   };
 }
 
+/** Returns the highest percentile that has a mean in some batch, or else the delivered fraction. */
+function highestLatency(batches: readonly RunBatch[], journal: RowJournal): MeasureName {
+  const hasMean = (name: MeasureName): boolean =>
+    batches.some((batch) =>
+      journal.rowsOf(batch).every(({ values }) => values[name] !== undefined),
+    );
+  return ["p99_latency_ms", "p50_latency_ms"].find(hasMean) ?? "delivered";
+}
+
 /** Prefers a measurement that varies. If every election ends with one leader, its rounds say more. */
 function firstInformative(
   names: readonly string[],
@@ -149,9 +168,13 @@ function summarizeRows(
     statusesOf(subject).map((name) => [name, rows.filter(({ status }) => status === name).length]),
   ) as CombinationSummary["statuses"];
   const estimates: CombinationSummary["estimates"] = {};
+  const runsUnreached: Record<string, number> = {};
   for (const name of measureNames(subject)) {
+    const unreached = rows.filter((row) => isUnreached(row, name, subject)).length;
+    if (unreached > 0) runsUnreached[name] = unreached;
     const values = rows.flatMap((row) => row.values[name] ?? []);
-    if (values.length === 0) continue;
+    // A mean of only the other runs would improve as more deliveries go missing.
+    if (values.length === 0 || unreached > 0) continue;
     const { kind } = measureOf(name, subject);
     const valueMax = kind === "reliability" ? 1 : Infinity;
     const valueMin = kind === "observed" ? -Infinity : 0;
@@ -168,6 +191,7 @@ function summarizeRows(
     runsOverloaded: rows.filter(({ overload }) => overload).length,
     ...(rows.some(({ uploads }) => uploads) && { runsCongested: countCongested(rows) }),
     survivors: survivors.length > 0 ? estimateMean(survivors).mean : undefined,
+    ...(subject.isStream && { runsUnreached }),
     estimates,
   };
 }
@@ -203,7 +227,17 @@ function describeSettings(batches: readonly RunBatch[]): string[] {
   const all = batches.map(({ combination: { cells, settings, simulation } }) => {
     const { robots, protocol, topology, words, copies } = cells;
     const given = hideSecret(settings, simulation.series.base);
-    return { robots, protocol, topology, words, copies, ...given } as SettingValues;
+    const { everyMs: publishEveryMs, ...times } = simulation.series.base.stream ?? {};
+    return {
+      robots,
+      protocol,
+      topology,
+      words,
+      copies,
+      publishEveryMs,
+      ...times,
+      ...given,
+    } as SettingValues;
   });
   return (Object.keys(all[0]!) as SettingName[]).flatMap((key) => {
     if (all[0]![key] === undefined) return [];
@@ -263,7 +297,7 @@ function describeProblems(
       `The experiment was interrupted after ${share(rows.length, planned)}. To resume it, repeat its command without --again.`,
     causes.length > 0 &&
       !isExpected &&
-      (subject.observedNames
+      (subject.observedNames || subject.isStream
         ? [
             `${unsuccessful} did not end normally: ${causes.join(", ")}.`,
             count("timed-out") + count("violated") > 0 &&
