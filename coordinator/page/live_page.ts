@@ -15,7 +15,7 @@ import { metricsText } from "./metrics.ts";
 export interface LivePageOptions extends Omit<LiveServerOptions, "page" | "metrics"> {
   readonly live: Pick<LiveRun, "tally" | "ending">;
   /** Settings that determine which parts of the page are displayed. */
-  readonly shows: { readonly roundS?: number; readonly gossip?: unknown };
+  readonly shows: { readonly roundS?: number; readonly gossip?: object };
   /** Whether to show the "End run" and "Run again" buttons. @default false */
   readonly hasSessionControls?: boolean;
   /** Whether the quiet period is short enough for a robot to win. @default true */
@@ -142,8 +142,8 @@ function livePage(
         <div id="warnings" class="failed" role="status"></div>
         ${hasWinner && SECRET}
       </header>
-      ${isObserved ? OBSERVATION : playerElements(shows)} ${hasControls && controls}
-      ${redisElements(hasWinner)} ${MESSAGES}
+      ${isObserved ? OBSERVATION : playerElements(hasWinner ? shows : { ...shows, gossip: { stream: true } })}
+      ${hasControls && controls} ${redisElements(hasWinner)} ${MESSAGES}
     </main>`,
     allowed: { "connect-src": "'self'" },
   });

@@ -85,7 +85,7 @@ export async function openRunPage({
         },
       },
       feed,
-      shows: { roundS: 1, gossip: true },
+      shows: { roundS: 1, gossip: {} },
       ...(control && { execute }),
       hasSessionControls: onSessionCommand !== undefined,
       canWin: description.config.quietMs < description.config.timeoutMs,

@@ -26,7 +26,7 @@ export function playgroundPage(script: string, simulator: string): string {
       ${STATUS} ${PANEL}
       <div class="run">
         <p id="problem" class="failed" role="alert"></p>
-        ${SECRET} ${playerElements({ roundS: ROUND_S, gossip: true })}
+        ${SECRET} ${playerElements({ roundS: ROUND_S, gossip: {} })}
         <p id="setup" class="hint"></p>
       </div>
       <div id="run-messages" class="advanced">${MESSAGES}</div>

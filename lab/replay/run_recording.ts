@@ -36,7 +36,7 @@ export class RunRecording {
   readonly #conditions: Condition[];
   readonly #known: (readonly number[])[];
   readonly #generations: number[] = [];
-  /** The message that a `learned` step refers to, or an empty string after a publication. */
+  /** The message that the next `learned` step refers to. A publication has the number 0. */
   #receivedId = "";
   #ticks = 0;
   #events = 0;
@@ -80,7 +80,7 @@ export class RunRecording {
         this.#change(atUs, step.robot, "down");
         break;
       case "published":
-        this.#receivedId = "";
+        this.#receivedId = `${robotName(step.robot)}-${this.#generations[step.robot]}-0`;
         break;
       case "learned":
         this.#learn(atUs, step.robot, step.knows, this.#receivedId);

@@ -193,7 +193,7 @@ export function describeDeliveries(
   const rows: [string, string][] = [
     [
       "delivered",
-      `${formatDelivered(delivered)}: ${formatThousands(count)} of ${formatThousands(expected)}`,
+      `${formatDelivered(delivered)} (${formatThousands(count)} of ${formatThousands(expected)})`,
     ],
     ["latency", `median ${formatLatency(p50Ms)}, 99th percentile ${formatLatency(p99Ms)}`],
   ];

@@ -1,12 +1,12 @@
 /**
- * Renders an observer's numbers for a page, with one small chart for each name. Reports and the live
- * page share this markup, which needs no script.
+ * Renders the small charts of a run that has no winner: one for each of an observer's numbers, or the
+ * coverage of a stream. Reports and the live page share this markup, which needs no script.
  *
  * @module
  */
 import { formatDuration, formatThousands, pluralize } from "../../lib/format.ts";
 import { formatObserved } from "../../lib/gossip/observation.ts";
-import { axisFraction, extent, fittedAxis } from "./axis.ts";
+import { axisFraction, extent, fittedAxis, valueAxis } from "./axis.ts";
 import type { CurveSketch } from "./curve_sketch.ts";
 import { type Html, html } from "./html.ts";
 import { niceStep } from "./nice_step.ts";
@@ -37,6 +37,41 @@ export function observationCharts(sketch: CurveSketch, notes: readonly string[] 
     </p>
     <div class="curves">${[...names].map((name) => chart(sketch, name))}</div>
     ${notes.map((note) => html`<p>Note: ${note}</p>`)}`;
+}
+
+/** Draws the delivered fraction against a word's age, given the age at which it reached each percent. */
+export function coverageByAgeChart(agesMs: readonly number[]): Html {
+  const { right, top, bottom } = PLOT;
+  const left = 12 + CHARACTER_WIDTH * "100%".length;
+  const axis = valueAxis("", agesMs, false, STEPS_MAX);
+  const xOf = (ageMs: number): number => tenths(left + axisFraction(axis, ageMs) * (right - left));
+  const yOf = (percent: number): number => tenths(bottom - (percent / 100) * (bottom - top));
+  const rows = [0, 25, 50, 75, 100].map(
+    (percent) =>
+      html`<path class="grid" d="M${left} ${yOf(percent)}H${right}" /><text
+          x="${left - 6}"
+          y="${yOf(percent)}"
+          dy="4"
+          text-anchor="end"
+          >${percent}%</text
+        >`,
+  );
+  const columns = axis.ticks.map(
+    ([ageMs, text]) =>
+      html`<text x="${xOf(ageMs)}" y="${HEIGHT - 5}" text-anchor="middle">${text}</text>`,
+  );
+  const steps = agesMs.map((ageMs, i) => `H${xOf(ageMs)}V${yOf(i + 1)}`);
+  const reach =
+    agesMs.length > 0
+      ? `${agesMs.length}% within ${formatDuration(agesMs.at(-1)!)}`
+      : "less than 1%";
+  return html`<figure>
+    <figcaption>Delivered, against the age of the word (ms)</figcaption>
+    <svg class="chart" viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="Delivered: ${reach}">
+      ${rows} ${columns}
+      <path class="trend" d="M${left} ${bottom}${steps}H${right}" />
+    </svg>
+  </figure>`;
 }
 
 function chart(sketch: CurveSketch, name: string): Html {

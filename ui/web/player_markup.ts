@@ -64,13 +64,17 @@ const WINNER_LEGEND = [
 
 /** Returns the player's markup. `run` determines the speed units and legend entries. */
 export function playerElements(
-  run: { readonly roundS?: number; readonly gossip?: unknown; readonly observed?: unknown },
+  run: {
+    readonly roundS?: number;
+    readonly gossip?: { readonly stream?: unknown };
+    readonly observed?: unknown;
+  },
   noun: "robot" | "node" = "robot",
 ): Html {
   const legend =
     run.gossip === undefined
       ? ACTIVITY_LEGEND + COMMON_LEGEND + (run.observed ? CRASHED_LEGEND : "")
-      : WORD_LEGEND + COMMON_LEGEND + CRASHED_LEGEND + WINNER_LEGEND;
+      : WORD_LEGEND + COMMON_LEGEND + CRASHED_LEGEND + (run.gossip.stream ? "" : WINNER_LEGEND);
   return markup(`<section class="player" aria-label="Player">
 <div id="rings" data-noun="${noun}"></div>
 <p id="about" class="hint" aria-live="polite"></p>

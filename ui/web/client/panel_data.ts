@@ -32,7 +32,7 @@ export interface Learning {
   readonly words: string;
   /** Number of words that the robot knew afterward. */
   readonly known: number;
-  /** The sender of the message. A share has none. */
+  /** The sender of the message, or the robot itself if it has published the word. A share has none. */
   readonly from?: { readonly robot: string; readonly generation: number };
   /** Index of the message in the recording, unless its sender did not report it. */
   readonly message?: number | undefined;

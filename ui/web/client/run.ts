@@ -29,7 +29,7 @@ export interface RunMetadata {
   /** Gossip interval, if the system gossips in rounds. */
   readonly roundS?: number;
   readonly gossip?: GossipMetadata;
-  /** Replaces `gossip` in a run that has no winner, whose player shows only outages and messages. */
+  /** Replaces `gossip` in an observed run, whose player shows only outages and messages. */
   readonly observed?: Pick<GossipMetadata, "protocol">;
   /** The topology, unless the graph is complete. */
   readonly topology?: TopologyMetadata | undefined;
@@ -63,6 +63,8 @@ export interface FaultMetadata {
 export interface GossipMetadata {
   /** Number of words in the secret. */
   readonly words: number;
+  /** The schedule in words, if the words are published over time. The run then has no winner. */
+  readonly stream?: string;
   /** The page's term for a piece of the secret. @default "word" */
   readonly unit?: "word" | "chunk";
   /** The protocol's name and parameters. */
@@ -163,7 +165,7 @@ export function hasNamedMessages({ gossip }: RunMetadata): boolean {
 export function describeSetup({ gossip, observed, topology }: RunMetadata): string {
   const protocol = (gossip ?? observed)?.protocol;
   if (protocol === undefined) return "";
-  return `Protocol: ${protocol}. Topology: ${topology?.description ?? "complete"}.`;
+  return `Protocol: ${protocol}. Topology: ${topology?.description ?? "complete"}.${gossip?.stream ? ` Stream: ${gossip.stream}.` : ""}`;
 }
 
 /** Returns the page's term for a piece of the secret. */

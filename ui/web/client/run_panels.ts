@@ -60,13 +60,17 @@ export class SecretPanel {
     const record = this.#recordAt(run, atS, selected);
     const { wordCount, shownCount, words } = this.#secret;
     const name = selected === undefined ? "no robot is" : `${run.metadata.nodes[selected]} is not`;
+    const isStream = run.metadata.gossip?.stream !== undefined;
+    const subject = isStream ? "The stream" : "The secret";
     const title = [
       record === undefined
-        ? `The secret: ${name} running`
-        : `The secret, as ${record.isWinner ? "the winner " : ""}${record.robot} knows it: ${formatThousands(record.count)} of ${pluralize(wordCount, unitOf(run.metadata))}`,
+        ? `${subject}: ${name} running`
+        : `${subject}, as ${record.isWinner ? "the winner " : ""}${record.robot} knows it: ${formatThousands(record.count)} of ${pluralize(wordCount, unitOf(run.metadata))}`,
       ...(runName === "" ? [] : [runName]),
       ...(shownCount < wordCount ? [`first ${formatThousands(shownCount)} shown`] : []),
-      ...(words === null && run.metadata.isReported ? ["hidden without --show-secret"] : []),
+      ...(words === null && run.metadata.isReported && !isStream
+        ? ["hidden without --show-secret"]
+        : []),
     ];
     setText("#secret-title", title.join(" · "));
     if (record === this.#shown) return;

@@ -34,7 +34,7 @@ export function explainPaths(spread: WordSpread, robot: string): PathExplanation
     return [...explanations, { title, summary: "", steps: [] }];
   }
   const last = holders.at(-1);
-  const sinceS = last === undefined ? 0 : spread.endOf(last);
+  const sinceS = last === undefined ? spread.publishedS : spread.endOf(last);
   if (sinceS === Infinity) return explanations;
   const word = `${unitOf(spread.run.metadata)} ${spread.word}`;
   const verb = spread.run.metadata.isReported ? "report learning" : "learn";
@@ -63,7 +63,12 @@ function explainPath(spread: WordSpread, holder: WordHolder): PathExplanation {
   const steps = path.flatMap((each) => stepsTo(spread, each));
   steps.sort((a, b) => (a.atS ?? -1) - (b.atS ?? -1));
   if (atS === undefined) return { title: `How ${name} got ${word} is unknown`, summary: "", steps };
-  if (parent === undefined) return { title: `${name} started with ${word}`, summary: "", steps };
+  if (parent === undefined)
+    return {
+      title: `${name} ${holder.isPublisher ? "published" : "started with"} ${word}`,
+      summary: "",
+      steps,
+    };
   const earlier = metadata.nodes.filter(
     (robot) => robot !== holder.robot && spread.had(robot, atS),
   );
@@ -95,7 +100,7 @@ function explainPath(spread: WordSpread, holder: WordHolder): PathExplanation {
 function describeFaults(spread: WordSpread, path: readonly WordHolder[], endS: number): string[] {
   const starts = path.flatMap(({ robot, generation }) => {
     const atS = spread.startsOf(robot).find((start) => start.generation === generation)?.atS;
-    return atS
+    return atS && atS >= spread.publishedS
       ? [`${robot} ${generation > 1 ? "restarted" : "started only"} at ${formatMs(atS)}.`]
       : [];
   });
@@ -139,7 +144,7 @@ function describeUninformedPeers(
   const startS =
     spread.startsOf(robot).find((start) => start.generation === generation)?.atS ?? atS;
   const peers = new Set(
-    receivedFrom(spread, robot, startS, atS)
+    receivedFrom(spread, robot, Math.max(startS, spread.publishedS), atS)
       .filter(({ message, toS }) => !spread.had(messages.to(message), toS))
       .map(({ message }) => messages.to(message)),
   );
@@ -176,10 +181,17 @@ function stepsTo(spread: WordSpread, holder: WordHolder): PathStep[] {
   if (atS === undefined)
     return [{ atS, kind: "note", text: unreported(holder, `how ${robot} got it`) }];
   if (parent === undefined) {
-    return [{ atS, kind: "learned", text: `${holderName(holder)} started with it in its share.` }];
+    const origin = holder.isPublisher ? "published it" : "started with it in its share";
+    return [{ atS, kind: "learned", text: `${holderName(holder)} ${origin}.` }];
   }
   const previous = spread.holdersOf(robot).findLast((each) => each.generation < holder.generation);
-  const steps = obstacles(spread, robot, previous ? spread.endOf(previous) : 0, atS, holder);
+  const steps = obstacles(
+    spread,
+    robot,
+    previous ? spread.endOf(previous) : spread.publishedS,
+    atS,
+    holder,
+  );
   const learned = `${robot} learned it from ${parent.robot}`;
   if (sentS === undefined) {
     const text = `${learned}. ${unreported(parent, "when it was sent")}`;

@@ -16,6 +16,7 @@ export interface WordHolder {
   readonly atS?: number;
   /** When the message with the word was sent, if its sender reported it. */
   readonly sentS?: number | undefined;
+  readonly isPublisher?: boolean;
   parent?: WordHolder;
   readonly children: WordHolder[];
 }
@@ -23,6 +24,8 @@ export interface WordHolder {
 export class WordSpread {
   readonly run: RunData;
   readonly word: number;
+  /** When the word was first published, or 0 if it has existed from the start. */
+  readonly publishedS: number;
   /** All holders in depth-first order, so that each follows the one that it learned from. */
   readonly holders: WordHolder[] = [];
   readonly #byRobot: ReadonlyMap<string, WordHolder[]>;
@@ -37,10 +40,12 @@ export class WordSpread {
     for (const learning of own) {
       const { robot, generation, atS, message = -1 } = learning;
       const sentS = run.messages.sentS[message];
-      holders.set(keyOf(learning), { robot, generation, atS, sentS, children: [] });
+      const isPublisher = learning.from?.robot === robot;
+      holders.set(keyOf(learning), { robot, generation, atS, sentS, isPublisher, children: [] });
     }
+    this.publishedS = run.metadata.gossip?.stream ? (own[0]?.atS ?? 0) : 0;
     for (const learning of own) {
-      if (learning.from === undefined) continue;
+      if (learning.from === undefined || learning.from.robot === learning.robot) continue;
       const holder = holders.get(keyOf(learning))!;
       holder.parent = holders.get(keyOf(learning.from)) ?? { ...learning.from, children: [] };
       holders.set(keyOf(learning.from), holder.parent);
@@ -96,6 +101,13 @@ export class WordSpread {
     return this.holdersOf(robot).some(
       (holder) => (holder.atS ?? Infinity) <= atS && atS < this.endOf(holder),
     );
+  }
+
+  /** Counts the messages that are known to have carried the word. */
+  countMessages(): number {
+    return this.run.messages.deliveries
+      .list(this.publishedS, Infinity)
+      .filter(({ message, isCopy }) => !isCopy && this.isIn(message)).length;
   }
 
   /** Checks whether a message is known to have carried the word. */

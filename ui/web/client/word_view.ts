@@ -29,7 +29,7 @@ export class WordView {
   #rows = new Map<WordHolder, readonly [row: HTMLElement, edge: SVGElement]>();
   #selected: number | undefined;
 
-  /** Shows the first word. The run's messages must have been loaded. */
+  /** Shows the word that the page has selected. The run's messages must have been loaded. */
   constructor(player: RunPlayer, run: RunData, secret: PageSecret, learnings: readonly Learning[]) {
     this.#player = player;
     this.#secret = secret;
@@ -88,18 +88,23 @@ export class WordView {
 
   #showTree(): void {
     const spread = this.#spread;
-    const { run, word, holders } = spread;
+    const { run, word, holders, publishedS } = spread;
     const text = this.#secret.words?.[word]?.trim();
     const reached = run.metadata.nodes.filter(
       (robot, slot) => run.robots.crashS(slot) === Infinity && spread.holdersOf(robot).length > 0,
     ).length;
+    // A real run does not always record the words of a message.
+    const isCounted = run.metadata.gossip?.stream !== undefined && !run.metadata.isReported;
+    const cost = isCounted
+      ? `, with ${pluralize(spread.countMessages(), "message")} that carried it`
+      : "";
     find("#tree-title").textContent =
-      `The tree of ${unitOf(run.metadata)} ${word}${text ? `, “${text}”` : ""}: ${formatThousands(reached)} of ${pluralize(run.robots.population, run.metadata.crashes ? "survivor" : "robot")}`;
+      `The tree of ${unitOf(run.metadata)} ${word}${text ? `, “${text}”` : ""}: ${formatThousands(reached)} of ${pluralize(run.robots.population, run.metadata.crashes ? "survivor" : "robot")}${cost}`;
     for (const [i, span] of [...find("#secret-words").children].entries()) {
       span.classList.toggle("selected", i === word);
     }
-    const endS = holders.reduce((latest, { atS = 0 }) => Math.max(latest, atS), 0.001);
-    const x = (atS: number): string => `${(100 * atS) / endS}%`;
+    const endS = holders.reduce((latest, { atS = 0 }) => Math.max(latest, atS), publishedS + 0.001);
+    const x = (atS: number): string => `${(100 * (atS - publishedS)) / (endS - publishedS)}%`;
     const y = (holder: WordHolder): number => (holders.indexOf(holder) + 0.5) * ROW_HEIGHT;
     const drawing = shape("svg", { height: holders.length * ROW_HEIGHT, "aria-hidden": "true" });
     this.#rows = new Map();
@@ -122,7 +127,10 @@ export class WordView {
       drawing.append(edge);
       this.#rows.set(holder, [this.#rowOf(holder), edge]);
     }
-    for (const { message, outcome, fromS, isCopy } of run.messages.deliveries.list(0, endS)) {
+    for (const { message, outcome, fromS, isCopy } of run.messages.deliveries.list(
+      publishedS,
+      endS,
+    )) {
       if (isCopy || !isLost(outcome) || !spread.isIn(message)) continue;
       const to = run.messages.to(message);
       const waiting = spread.holdersOf(to).find(({ atS = 0 }) => atS > fromS);
@@ -135,8 +143,9 @@ export class WordView {
   #rowOf(holder: WordHolder): HTMLElement {
     const { robot, atS, parent } = holder;
     const row = element("button");
-    const source = parent ? `from ${parent.robot}` : atS === undefined ? "unknown" : "its share";
-    const time = atS === undefined ? "?" : formatMs(atS);
+    const origin = holder.isPublisher ? "publisher" : "its share";
+    const source = parent ? `from ${parent.robot}` : atS === undefined ? "unknown" : origin;
+    const time = atS === undefined ? "?" : formatMs(atS - this.#spread.publishedS);
     row.append(
       element("b", holderName(holder)),
       " ",
