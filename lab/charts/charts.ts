@@ -427,6 +427,8 @@ function meanMark(
     isPartial,
     tooltip: `${describeCombination(row)}: ${values.join(", ")}`,
   };
+  if (row.runsCongested)
+    return { ...mark, kind: "congested", legend: "mean of runs, some or all over their bandwidth" };
   if (row.runsOverloaded === 0)
     return { ...mark, kind: row.mode, legend: `mean of ${row.mode} runs` };
   return { ...mark, kind: "overloaded", legend: "mean of real runs, some or all overloaded" };

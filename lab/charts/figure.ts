@@ -26,6 +26,7 @@ const SYMBOLS = {
   simulated: "circle",
   real: "square",
   overloaded: "triangle",
+  congested: "diamond",
   marked: "times",
 } as const;
 

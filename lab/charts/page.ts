@@ -132,17 +132,20 @@ function tableRow(
   measures: MeasureName[],
 ): Html {
   const period = costPeriods(summary).length > 1 && ` ${row.costPeriod.replace("-", " ")}`;
+  const { runsCongested = 0 } = row;
   const runsMarked = row.observed?.runsMarked ?? 0;
   const status = Object.entries({
     ...row.statuses,
     overloaded: row.runsOverloaded,
+    congested: runsCongested,
     "lacked reports": runsMarked,
   })
     .filter(([, count]) => count > 0)
     .map(([name, count]) => `${count} ${name.replace("-", " ")}`)
     .join(", ");
   const isClean =
-    row.statuses[statusesOf(summary)[0]] === row.runs && row.runsOverloaded + runsMarked === 0;
+    row.statuses[statusesOf(summary)[0]] === row.runs &&
+    row.runsOverloaded + runsCongested + runsMarked === 0;
   const estimates = measures.map((name) => {
     const unreached = formatUnreached(row, name);
     if (unreached) return html`<strong>${unreached}</strong>`;

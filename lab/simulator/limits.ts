@@ -35,7 +35,7 @@ export function bytesNeeded(scenario: RobotScenario): number {
     return Math.max(robots * PROTOCOL_BYTES, inFlightBytesMax(scenario)) + graphBytes;
   const protocolBytes = isAntiEntropy(protocol)
     ? scenario.network
-      ? inFlightBytesMax({ ...scenario, words: 0 })
+      ? inFlightBytesMax(scenario)
       : 0
     : robots * PROTOCOL_BYTES + inFlightBytesMax(scenario);
   return robotBytes + protocolBytes + graphBytes;

@@ -12,7 +12,7 @@ import type { MessageContext } from "../../lib/faults/outcome.ts";
 import type { FaultInjector } from "../../lib/faults/fault_injector.ts";
 import { encodeMessage } from "../../robots/engine/envelope.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
-import { InFlight } from "./in_flight.ts";
+import { InFlight, NAMED_MESSAGE_BYTES } from "./in_flight.ts";
 import type { Population } from "./population.ts";
 import { latencyOf, type RobotScenario } from "./scenario.ts";
 import type { SharedLink } from "./shared_link.ts";
@@ -31,6 +31,7 @@ import {
   UploadQueues,
 } from "../../lib/gossip/network.ts";
 import { messageId } from "../../lib/ids.ts";
+import { inFlightBytesMax } from "./protocol_activity.ts";
 
 /**
  * Number of sequence numbers reserved for each start of a robot. Random faults are derived from
@@ -39,6 +40,11 @@ import { messageId } from "../../lib/ids.ts";
 const MESSAGES_PER_GENERATION = 1 << 22;
 
 const NOT_IN_FLIGHT = -1;
+
+/** The head of the list that links the copies of a queued message. Faults decide their number. */
+interface QueuedCopies {
+  slot: number;
+}
 
 /** Context for the fault injector, reused across messages to avoid allocation. */
 type MutableContext = { -readonly [K in keyof MessageContext]: MessageContext[K] };
@@ -61,15 +67,16 @@ export class Medium {
   readonly #latencies: KeyedRandom;
   readonly #latency: Latency;
   readonly #isLatencyRandom: boolean;
-  /** With limited bandwidth, the queues. They hold the slots of each message's copies. */
-  readonly #queues: UploadQueues<number[]> | undefined;
+  readonly #queues: UploadQueues<QueuedCopies> | undefined;
+  /** The memory of the messages in flight above which all upload queues count as full. */
+  readonly #memoryBytesMax: number;
   /** With limited bandwidth, the arrival time of the message in each slot. */
   readonly #arrivalsUs: number[] = [];
   readonly #context: MutableContext;
   #faulty: boolean;
   #message: SecretMessage | undefined;
   /** The upload of the message that is being sent. */
-  #upload: Upload<number[]> | undefined;
+  #upload: Upload<QueuedCopies> | undefined;
   #messages = 0;
   #payloads = 0;
   #bytes = 0;
@@ -87,6 +94,7 @@ export class Medium {
       mbitPerSec === undefined
         ? undefined
         : new UploadQueues(mbitPerSec, scenario.stream, scenario.words);
+    this.#memoryBytesMax = this.#queues ? inFlightBytesMax(scenario) : Infinity;
     this.#faulty = !injector.idle;
     this.#context = {
       from: "",
@@ -134,8 +142,10 @@ export class Medium {
   /** Empties the upload queue of a robot that has crashed. */
   discardUploads(robot: number, nowUs: number): void {
     const { steps, population } = this.#options;
-    for (const { message: slots } of this.#queues?.discard(robot, nowUs / 1000) ?? []) {
-      for (const slot of slots) {
+    for (const { message: copies } of this.#queues?.discard(robot, nowUs / 1000) ?? []) {
+      while (copies.slot !== NOT_IN_FLIGHT) {
+        const { slot } = copies;
+        copies.slot = this.inFlight.next(slot);
         const id = this.inFlight.messageId(slot, population.ids[robot]!);
         steps.unsent(robot, this.inFlight.to(slot), id, SENDER_CRASHED);
         this.inFlight.drop(slot);
@@ -174,7 +184,11 @@ export class Medium {
     sample.countSend(bytes, hasWords);
     steps.sent(from, to, message, bytes);
     if (this.#queues !== undefined) {
-      this.#upload = this.#queues.add(from, [], bytes, nowUs / 1000);
+      const { size, namedBytes } = this.inFlight;
+      const hasRoom = Math.max(namedBytes, size * NAMED_MESSAGE_BYTES) < this.#memoryBytesMax;
+      this.#upload = hasRoom
+        ? this.#queues.add(from, { slot: NOT_IN_FLIGHT }, bytes, nowUs / 1000)
+        : undefined;
       sample.countUpload(this.#upload);
       if (this.#upload === undefined)
         return steps.unsent(from, to, messageId(message), UPLOAD_FULL);
@@ -251,8 +265,10 @@ export class Medium {
     const slot = this.inFlight.put(from, receiver, message, bytes);
     if (upload !== undefined) this.#arrivalsUs[slot] = atUs;
     if (link !== undefined) return link.send(slot, from, receiver, bytes!.length, atUs);
-    upload?.message.push(slot);
     wheel.schedule(atUs, EVENT.arrive, slot, 0);
+    if (upload === undefined) return;
+    this.inFlight.link(slot, upload.message.slot);
+    upload.message.slot = slot;
   }
 }
 

@@ -16,6 +16,9 @@ const FLOOD_MESSAGES_MAX = 1_500_000;
 /** Messages in flight that each sender is allowed, in addition to one per word. */
 const SENDER_MESSAGES = 10;
 
+/** The room for the upload queues of all robots. It takes about 400 MB. */
+const QUEUED_MESSAGES_MAX = 2_000_000;
+
 /** The most messages in flight in any run. They take about 2.4 GB. */
 const MESSAGES_MAX = 12_000_000;
 
@@ -49,15 +52,16 @@ export function inFlightBytesMax(scenario: RobotScenario, senders = scenario.rob
     senders * (SENDER_MESSAGES + words),
   );
   return (
-    Math.min((messages + senders * networkMessagesMax(scenario)) * copies, MESSAGES_MAX) *
+    Math.min((messages + networkMessagesMax(scenario, senders)) * copies, MESSAGES_MAX) *
     NAMED_MESSAGE_BYTES
   );
 }
 
-/** Returns how many further messages of each sender the given network may hold. */
-function networkMessagesMax({ network, gossipMs }: RobotScenario): number {
+/** Returns how many further messages the given network may hold. */
+function networkMessagesMax({ network, gossipMs }: RobotScenario, senders: number): number {
   const rounds = latencyRangeOf(network?.latency).maxMs / gossipMs;
-  return SENDER_MESSAGES * rounds + (network?.mbitPerSec ? UPLOAD_MESSAGES_MAX : 0);
+  const queued = network?.mbitPerSec ? senders * UPLOAD_MESSAGES_MAX : 0;
+  return senders * SENDER_MESSAGES * rounds + Math.min(queued, QUEUED_MESSAGES_MAX);
 }
 
 export class ProtocolActivity {
@@ -143,7 +147,8 @@ export class ProtocolActivity {
     const { isObserved } = this.#scenario.protocol;
     const { size, namedBytes } = this.#inFlight;
     this.messagesByName.set(name, (this.messagesByName.get(name) ?? 0) + 1);
-    if (namedBytes > this.#bytesMax) {
+    // With limited bandwidth, the medium drops the excess instead, as a full upload queue does.
+    if (namedBytes > this.#bytesMax && !this.#scenario.network?.mbitPerSec) {
       throw new ProtocolError(
         `message storm: ${formatThousands(size)} messages are in flight at once; ${isObserved ? "send fewer or smaller ones" : "forward only new words"}, or use a sparser --topology`,
       );

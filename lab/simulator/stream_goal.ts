@@ -19,6 +19,7 @@ import type { RunEnding } from "../../lib/gossip/result.ts";
 import { EVENT } from "./events.ts";
 import type { GoalOptions, GoalOutcome, RunGoal, WorldState } from "./goal.ts";
 import { WHEEL_US_MAX } from "./timing_wheel.ts";
+import { describeCongestion } from "../../lib/gossip/network.ts";
 
 /** Virtual time kept free after the last event, for the events that it schedules. */
 const END_MARGIN_US = 1_000_000;
@@ -108,7 +109,10 @@ export class StreamGoal implements RunGoal {
     this.#isSettled = isHealed;
     if (!scenario.protocol.promisesConvergence || !steps.isChecked || neverHeals) return;
     if (isHealed && !hasPendingCrashes) {
-      if (population.haveSurvivorsConverged() || nowUs >= this.#deadlineUs()) return;
+      if (population.haveSurvivorsConverged()) return;
+      // An exceeded bandwidth delays and drops messages like a fault that never ends.
+      this.#isSettled = describeCongestion(this.#world.uploads) === undefined;
+      if (!this.#isSettled || nowUs >= this.#deadlineUs()) return;
       if (activity?.hasStopped) return steps.diedOut(false);
     }
     const nextUs = nowUs + Math.round(scenario.gossipMs * 1000);

@@ -256,7 +256,10 @@ export function parseLatencyMatrix(text: string, file: string): LatencyMatrix {
   for (const row of rows) {
     const [name = "", ...cells] = row.cells;
     if (cells.length !== regions.length)
-      refuse(row, `expected ${regions.length} values after the region's name, got ${cells.length}`);
+      refuse(
+        row,
+        `expected ${pluralize(regions.length, "value")} after the region's name, got ${cells.length}`,
+      );
     if (!regions.includes(name))
       refuse(row, `the header in line ${header.number} does not name the region ${quote(name)}`);
     if (rowsMs.has(name)) refuse(row, `the region ${quote(name)} has a second row`);
