@@ -105,7 +105,12 @@ describe("a message", () => {
       [300, 1],
     ];
     const network = { latency: { file: "", regions: ["a", "b"], rowsMs } };
-    const run = runScenario([{ kind: "loss", rate: 0.5 }], { robots: 2, network, faultsMs: 100 });
+    const run = runScenario([{ kind: "loss", rate: 0.5 }], {
+      robots: 2,
+      network,
+      faultsMs: 100,
+      quietMs: 1000,
+    });
     const travels = travelsOf(run).filter(({ atMs }) => atMs > 100);
     expect(new Set(travels.map(({ robot, travelMs }) => `${robot}: ${travelMs}`))).toEqual(
       new Set(["0: 20", "1: 300"]),
@@ -139,8 +144,8 @@ describe("a message", () => {
     // Two messages have left by then, and the second is still on its way.
     const run = runScenario(
       [
-        { kind: "duplicate", rate: 1 },
-        { kind: "crash", robots: ["r1"], afterMs: 230, downMs: 100 },
+        { kind: "duplicate", rate: 1, copies: 1 },
+        { kind: "crash", robots: ["r1"], afterMs: 0, everyMs: 230, untilMs: 300, downMs: 100 },
       ],
       { ...settings, faultsMs: 1000 },
     );
@@ -214,7 +219,7 @@ test("the shrinker keeps the network", () => {
   const { series } = planSimulation({ latency: REGIONS, mbitPerSec: 1 }, { swarm: true });
   const scenario = scenarioOf(series, 1);
   const violation = { checker: "planted", atMs: 500, robot: 0, what: "" };
-  let best = { scenario, violation, outcome: simulate(scenario) };
+  let best = { scenario, violation, outcome: simulate(scenario), trace: [] };
   // Every candidate counts as failing, so the shrinker removes all that it can.
   const trials = ROBOT_SHRINKER.trials(() => best);
   for (let trial = trials.next(); !trial.done; trial = trials.next(true))
