@@ -61,6 +61,8 @@ export interface RunOutcome {
   readonly problems: readonly string[];
   /** Whether costs count until convergence, instead of until gossip stops. @default true */
   readonly promisesConvergence?: boolean;
+  /** Whether the run has `--latency` or `--bandwidth`. @default false */
+  readonly hasGivenNetwork?: boolean;
   /** In a stream of words, a description of when they are published. */
   readonly schedule?: string;
   /** Whether the run failed because of a mistake in its protocol. @default false */

@@ -10,7 +10,6 @@
  */
 import { InvalidValueError } from "../errors.ts";
 import { durationArgument, formatThousands, parseDuration, pluralize, quote } from "../format.ts";
-import type { WordStream } from "./deliveries.ts";
 
 /** The largest one-way latency. A simulation has time for only about 70 such hops. */
 export const LATENCY_MS_MAX = 60_000;
@@ -36,6 +35,9 @@ export const BACKLOG_MS_MIN = 1000;
 /** The reasons for which a message never leaves its sender. */
 export const UPLOAD_FULL = "the upload queue was full";
 export const SENDER_CRASHED = "the sender crashed before it had left the upload queue";
+
+/** The description of a real run without `--latency`. */
+export const NO_LATENCY = "no added latency";
 
 /** A latency that is drawn uniformly for each message. It is constant if both bounds are equal. */
 export interface LatencyRange {
@@ -108,7 +110,11 @@ export class UploadQueues<Message> {
   readonly #queues = new Map<number, UploadQueue<Message>>();
 
   /** Times are in milliseconds since time zero. */
-  constructor(mbitPerSec: number, stream?: WordStream, wordCount = 0) {
+  constructor(
+    mbitPerSec: number,
+    stream?: { readonly warmUpMs: number; readonly everyMs: number },
+    wordCount = 0,
+  ) {
     this.#mbitPerSec = mbitPerSec;
     this.#streamStartMs = stream?.warmUpMs ?? 0;
     this.#streamMs = (stream?.everyMs ?? 0) * wordCount;
@@ -304,7 +310,7 @@ export function bandwidthArgument(mbitPerSec: number): string {
 export function describeNetwork(
   { latency, mbitPerSec }: NetworkSettings = {},
   robots: number,
-  defaultLatency = "no added latency",
+  defaultLatency: string = NO_LATENCY,
 ): string[] {
   return [
     latency ? describeLatency(latency, robots) : defaultLatency,

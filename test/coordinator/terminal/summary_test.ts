@@ -109,7 +109,7 @@ test("formats the summary of a successful run", () => {
     "   coverage   50% after 5.00 rounds (500 ms) · 90% after 9.00 rounds (900 ms)",
     "              99% after 12.30 rounds (1.23 s) · every robot got the secret",
     "   per robot  21.3 messages, 3,761 bytes, 15.0 redundant words to converge",
-    "   messages   1,234 sent · 1,000 delivered",
+    "   messages   1,234 sent · 1,000 delivered · no added latency",
     "   faults     234 lost · 1 duplicated · 2 delayed",
     "   robots     10 configured · 9 started · 8 complete · 1 restart",
     "   hosts      2 hosts · gone (its robots moved) · yonder (9 robots)",

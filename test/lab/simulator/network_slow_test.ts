@@ -141,20 +141,22 @@ describe("a message", () => {
 
   test("is lost with all its copies in a crash, unless it has left its sender", () => {
     const { plan: _, ...settings } = planSimulation({ ...ONE_BURST, mbitPerSec: 0.08 }).series.base;
-    // Two messages have left by then, and the second is still on its way.
     const run = runScenario(
       [
         { kind: "duplicate", rate: 1, copies: 1 },
-        { kind: "crash", robots: ["r1"], afterMs: 0, everyMs: 230, untilMs: 300, downMs: 100 },
+        { kind: "crash", robots: ["r1"], afterMs: 200, everyMs: 50, untilMs: 260, downMs: 100 },
       ],
       { ...settings, faultsMs: 1000 },
     );
-    const peersOf = (steps: readonly { robot: number; peer: number }[]) =>
-      steps.filter(({ robot }) => robot === 0).map(({ peer }) => peer);
+    const crashMs = stepsOf(run, "generation-ended")[0]!.atMs;
+    const peersOf = (steps: readonly { messageId: string; peer: number }[]) =>
+      steps.filter(({ messageId }) => messageId.startsWith("r1-1-")).map(({ peer }) => peer);
+    // The second message has left by then, but is still on its way.
+    expect(crashMs).toSatisfy((ms: number) => ms > 210 && ms < 250);
     expect(peersOf(travelsOf(run))).toEqual([1, 1, 2, 2]);
     const unsent = stepsOf(run, "unsent");
     expect(peersOf(unsent)).toEqual([3, 4, 5, 6, 7, 8, 9].flatMap((peer) => [peer, peer]));
-    expect(unsent[0]).toMatchObject({ atMs: 230, reason: SENDER_CRASHED });
+    expect(unsent[0]).toMatchObject({ atMs: crashMs, reason: SENDER_CRASHED });
   });
 });
 
@@ -219,7 +221,7 @@ test("the shrinker keeps the network", () => {
   const { series } = planSimulation({ latency: REGIONS, mbitPerSec: 1 }, { swarm: true });
   const scenario = scenarioOf(series, 1);
   const violation = { checker: "planted", atMs: 500, robot: 0, what: "" };
-  let best = { scenario, violation, outcome: simulate(scenario), trace: [] };
+  let best = { scenario, violation, outcome: simulate(scenario), trace: "" };
   // Every candidate counts as failing, so the shrinker removes all that it can.
   const trials = ROBOT_SHRINKER.trials(() => best);
   for (let trial = trials.next(); !trial.done; trial = trials.next(true))

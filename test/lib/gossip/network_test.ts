@@ -144,11 +144,7 @@ describe("UploadQueues", () => {
   });
 
   test("says once that a robot has sent more during a stream than it can transmit", () => {
-    const queues = new UploadQueues<null>(
-      MBIT_PER_SEC,
-      { everyMs: 5, warmUpMs: 100, coolDownMs: 9 },
-      2,
-    );
+    const queues = new UploadQueues<null>(MBIT_PER_SEC, { everyMs: 5, warmUpMs: 100 }, 2);
     const saturates = (robot: number, timesMs: number[]) =>
       timesMs.map((nowMs) => queues.add(robot, null, 4000, nowMs)!.saturates);
     expect(saturates(0, [100, 101, 109, 109])).toEqual([false, false, true, false]);
