@@ -84,7 +84,9 @@ const gossipsub: Protocol<GossipsubParameters> = {
     // The robot's own words wait here while it has no peer, as it does right after a restart.
     const unpublished: number[] = [];
     const joinAtMs = robot.random() * joinMs;
-    let heartbeatAtMs = robot.nowMs + robot.random() * heartbeatMs;
+    const phaseMs = robot.random() * heartbeatMs;
+    const currentPeriod = () => Math.floor((robot.nowMs + phaseMs) / heartbeatMs);
+    let period = currentPeriod();
 
     function push(words: readonly number[], recipients: Iterable<number>, sender?: number): void {
       const batches = robot.batches(words);
@@ -126,15 +128,13 @@ const gossipsub: Protocol<GossipsubParameters> = {
     }
 
     // A robot that comes up late has missed its neighbors' subscriptions, so it asks for them.
-    if (robot.nowMs > 0) peers.join("dial");
+    if (robot.nowMs !== 0) peers.join("dial");
     return {
       onTick() {
         if (!peers.hasJoined() && robot.nowMs >= joinAtMs) peers.join("subscribe");
         publish();
-        if (robot.nowMs < heartbeatAtMs) return;
-        // A robot that was paused does not make up for the heartbeats that it missed.
-        heartbeatAtMs +=
-          heartbeatMs * (1 + Math.floor((robot.nowMs - heartbeatAtMs) / heartbeatMs));
+        if (period === currentPeriod()) return;
+        period = currentPeriod();
         if (peers.hasJoined()) heartbeat();
       },
       onMessage(message) {
@@ -181,6 +181,8 @@ function createPeers(robot: ProtocolRobot, parameters: GossipsubParameters) {
   const pingAfterHeartbeats = Math.ceil(timeoutMs / 2 / heartbeatMs);
   const mesh = new Set<number>();
   const backoffUntilMs = new Map<number, number>();
+  // Until this time, a neighbor may be missing only because it has yet to subscribe.
+  const dialFromMs = robot.nowMs + joinMs + heartbeatMs;
   let hasJoined = false;
 
   const outsideMesh = () => [...silences.keys()].filter((peer) => !mesh.has(peer));
@@ -217,8 +219,7 @@ function createPeers(robot: ProtocolRobot, parameters: GossipsubParameters) {
         if (heartbeats >= pingAfterHeartbeats) robot.send(peer, "ping");
       }
     }
-    // Until then, a neighbor may be missing only because it has yet to subscribe.
-    if (robot.nowMs < joinMs + heartbeatMs || silences.size === robot.neighbors.length) return;
+    if (robot.nowMs < dialFromMs || silences.size === robot.neighbors.length) return;
     const missing = robot.neighbors.filter((peer) => !silences.has(peer));
     for (const peer of sample(robot, missing, 1)) robot.send(peer, "dial");
   }
