@@ -33,8 +33,8 @@ export interface Benchmark {
 
 export interface Measurement {
   readonly rows: readonly Row[];
-  /** SVG images by file name, which are saved next to the benchmark's page. */
-  readonly charts?: Readonly<Record<string, string>>;
+  /** Charts and data by file name, which are saved next to the benchmark's page. */
+  readonly files?: Readonly<Record<string, string>>;
   /** Markdown for further generated sections of the benchmark's page, by section name. */
   readonly sections?: Readonly<Record<string, string>>;
 }

@@ -10,6 +10,7 @@ import { checkRegisters, checkTransactions } from "./checkers.ts";
 import { checkPublicHistories, checkRecordedHistories } from "./checkers_public.ts";
 import { expiryTraffic, failureDetection } from "./mesh/simulated.ts";
 import { agreementOfGroups, agreementOfProcesses } from "./agreement.ts";
+import { agreementWithGossipsub } from "./agreement_gossipsub.ts";
 import { agreementWithSerf } from "./agreement_serf.ts";
 import { experimentCpu, experimentMillion } from "./experiment.ts";
 import { fileTransfer } from "./file_transfer.ts";
@@ -45,6 +46,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   observedProcesses,
   observedGroups,
   agreementWithSerf,
+  agreementWithGossipsub,
   scaleRuns,
   scaleMillion,
   scaleProcesses,

@@ -28,7 +28,7 @@ export interface RecordOptions {
  */
 export function record(
   benchmark: Benchmark,
-  { rows, charts = {}, sections = {} }: Measurement,
+  { rows, files = {}, sections = {} }: Measurement,
   { root, names, date, machine }: RecordOptions,
 ): boolean {
   if (rows.some(({ skipReason }) => skipReason !== undefined)) return false;
@@ -41,7 +41,7 @@ export function record(
   write(`the ${name} benchmark`, `${table}\n\n${source}`);
   for (const [section, text] of Object.entries(sections))
     write(`the ${name} benchmark (${section})`, text);
-  for (const [file, svg] of Object.entries(charts)) results.write(file, svg);
+  for (const [file, text] of Object.entries(files)) results.write(file, text);
 
   const { headline, missed } = summarize(benchmark, rows);
   const summary = (section: string, columns: readonly string[], lines: string[][]): void =>

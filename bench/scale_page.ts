@@ -45,9 +45,7 @@ export function scalePage(results: ScaleResults): Omit<Measurement, "rows"> {
   const files = Object.entries(CHARTS);
   const images = files.map(([file, metrics]) => `![${chartTitle(metrics)}](${file})`);
   return {
-    charts: Object.fromEntries(
-      files.map(([file, metrics]) => [file, chart(results.runs, metrics)]),
-    ),
+    files: Object.fromEntries(files.map(([file, metrics]) => [file, chart(results.runs, metrics)])),
     sections: {
       runs: [...images, runTable(results.runs)].join("\n\n"),
       large: runTable(Object.values(results.largeRuns)),

@@ -22,8 +22,8 @@ const ROOT = join(import.meta.dirname, "..");
 function project(): Files {
   const paths = globSync(`{${SOURCES.join()},tools,test,bench,bin,docs}/**/*.{ts,mjs,js}`, {
     cwd: ROOT,
-    // The site has dependencies and build output of its own.
-    exclude: ["tools/site/**"],
+    // The site and one benchmark have dependencies of their own.
+    exclude: ["tools/site/**", "bench/libp2p/node_modules/**"],
   });
   const files = paths.map((path) => [
     path.replaceAll(sep, "/"),

@@ -61,7 +61,7 @@ export const keys: Benchmark = {
     const encryptedJoin = await encryptedJoinRow(largest, quick ? 1 : JOIN_ROUNDS);
     return {
       rows: [...rowsOf(largest, (name) => costs.get(name)!.at(-1)!), encryptedJoin],
-      charts: chartsOf(sizes, [...costs.values()]),
+      files: chartsOf(sizes, [...costs.values()]),
     };
   },
 };

@@ -71,7 +71,7 @@ export const membership: Benchmark = {
       absolute(`idle CPU per node, ${size} nodes`, "%", cpuPercent),
     ];
     const svg = chart({ variable: "nodes", sizes, contenders: ["mesh", "Serf"], metrics });
-    return { rows, charts: { "mesh-membership.svg": svg } };
+    return { rows, files: { "mesh-membership.svg": svg } };
   },
 };
 

@@ -51,7 +51,7 @@ export const nodes: Benchmark = {
       { title: "Write visible everywhere, median", unit: "ms", values: values("latencyMs") },
     ];
     const svg = chart({ variable: "nodes", sizes, contenders: CONTENDERS, metrics });
-    return { rows, charts: { "mesh-nodes.svg": svg } };
+    return { rows, files: { "mesh-nodes.svg": svg } };
   },
 };
 

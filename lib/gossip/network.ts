@@ -360,7 +360,7 @@ function cellsOf(line: string): string[] {
  * Spreads the robots over the regions in contiguous blocks, whose sizes differ by at most one. Too
  * few robots use only the first regions, and those that join later go to each region in turn.
  */
-function regionOf(robot: number, robots: number, regions: number): number {
+export function regionOf(robot: number, robots: number, regions: number): number {
   return robot >= robots || robots < regions
     ? robot % regions
     : Math.floor((robot * regions) / robots);

@@ -7,20 +7,19 @@
  */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import {
-  cpSync,
-  mkdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  watchFile,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, mkdirSync, readFileSync, rmSync, watchFile, writeFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { Command } from "commander";
 import { type Address, bindAddress, LOOPBACK } from "../../cli/shared/values.ts";
 import { writeDeclarations } from "../build.ts";
-import { ENTRY_SOURCES, findFiles, MANIFEST, ROOT, runNpm, withPublicImports } from "../entries.ts";
+import {
+  ENTRY_SOURCES,
+  findFiles,
+  installTool,
+  MANIFEST,
+  ROOT,
+  withPublicImports,
+} from "../entries.ts";
 import { REPOSITORY_URL, withoutDeadLinks } from "../links.ts";
 import { buildPlayground } from "./playground.ts";
 
@@ -55,7 +54,7 @@ const flags = new Command("npm run docs --")
   .parse()
   .opts<{ build?: true; base: string; bind?: Address }>();
 
-installGenerator();
+installTool(SITE, "the site generator");
 console.error("Generating the API and command references…");
 rmSync(CONTENT, { recursive: true, force: true });
 for (const page of PAGES) copyPage(page);
@@ -84,17 +83,6 @@ const vitepress = spawn(
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => vitepress.kill());
 const [code] = (await once(vitepress, "exit")) as [number | null];
 process.exit(code ?? (flags.build ? 1 : 0));
-
-/** Installs the site's dependencies, unless that was done since the lockfile last changed. */
-function installGenerator(): void {
-  const [locked = 0, installed = 0] = ["package-lock.json", "node_modules/.package-lock.json"].map(
-    (path) => statSync(join(SITE, path), { throwIfNoEntry: false })?.mtimeMs,
-  );
-  if (installed >= locked) return;
-  console.error("Installing the site generator…");
-  const args = "ci --include=dev --ignore-scripts --no-audit --no-fund --loglevel=error";
-  runNpm(args.split(" "), { cwd: SITE, stdio: ["ignore", "ignore", "inherit"] });
-}
 
 function copyPage(page: string): void {
   const markdown = withoutDeadLinks(

@@ -1,0 +1,204 @@
+/** Checks the built-in Plumtree and gossipsub in simulated streams, by the messages in their traces. */
+import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { describe, expect, test } from "vitest";
+
+import { compareWithSimulator, type RecordedTrials } from "../../../bench/agreement_gossipsub.ts";
+import { meetsTarget } from "../../../bench/benchmark.ts";
+import { simulate } from "../../../lab/simulator/simulate.ts";
+import { planSimulation } from "../../../lab/sweep/plan.ts";
+import type { Rule } from "../../../lib/faults/plan.ts";
+import type { SettingValues } from "../../../robots/settings.ts";
+import { hearsayInProcess } from "../../cli/in_process.ts";
+import { runs } from "../../support/runs.ts";
+
+interface Sent {
+  readonly atMs: number;
+  readonly from: number;
+  readonly to: number;
+  readonly name: string;
+  readonly words: readonly number[];
+}
+
+const pathOf = (path: string) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
+
+/** Simulates a stream. In its messages, robots are numbered from 1. */
+function run(settings: SettingValues, ...rules: Rule[]) {
+  const { series } = planSimulation({
+    robots: 40,
+    topology: "random-regular:degree=10",
+    words: 20,
+    publishEveryMs: 1000,
+    ...(rules.length > 0 && { faults: JSON.stringify({ rules }) }),
+    ...settings,
+  });
+  const sent: Sent[] = [];
+  const { result } = simulate(series.base, {
+    recorder(step) {
+      if (step.kind !== "sent" || "content" in step) return;
+      const { atMs, robot, peer, name, update = [] } = step;
+      sent.push({ atMs, from: robot + 1, to: peer + 1, name: name!, words: update });
+    },
+  });
+  expect(result!.violations).toEqual([]);
+  return {
+    ...result!.deliveries!,
+    sent,
+    named: (name: string) => sent.filter((message) => message.name === name),
+    carrying: (word: number) => sent.filter(({ words }) => words.includes(word)),
+  };
+}
+
+describe("Plumtree", () => {
+  const ONE_PUBLISHER = { protocol: "plumtree", sources: "r1" };
+
+  test.for([undefined, "20ms..80ms", pathOf("docs/examples/regions.csv")])(
+    "duplicates only the first word of one publisher, with the latency %s",
+    (latency) => {
+      for (const seed of ["1", "2", "3"]) {
+        const { delivered, duplicates, carrying } = run({ ...ONE_PUBLISHER, latency, seed });
+        // A flood takes 2E - n + 1 messages, and a tree n - 1.
+        const copies = Array.from({ length: 20 }, (_, word) => carrying(word).length);
+        expect(copies).toEqual([400 - 39, ...Array<number>(19).fill(39)]);
+        expect(delivered).toBe(1);
+        expect(duplicates).toBeCloseTo((400 - 2 * 39) / (20 * 39));
+      }
+    },
+  );
+
+  test("repairs its tree after crashes, and then has no need to wait", () => {
+    const { delivered, named } = run({ ...ONE_PUBLISHER, crash: 0.3, crashAtMs: 7500 });
+    expect(delivered).toBe(1);
+    expect(named("graft").length).toBeGreaterThan(0);
+    expect(named("graft").at(-1)!.atMs).toBeLessThan(15_000);
+  });
+
+  test("asks the next announcer if a request is lost", () => {
+    const loss = { kind: "loss", rate: 0.1, afterMs: 5500 } as const;
+    expect(run(ONE_PUBLISHER, loss).delivered).toBe(1);
+  });
+});
+
+describe("gossipsub", () => {
+  const protocol = "gossipsub";
+
+  const recorded = JSON.parse(
+    readFileSync(pathOf("docs/results/gossipsub.json"), "utf8"),
+  ) as RecordedTrials[];
+  test.for(recorded)("predicts the recorded figures of js-libp2p: $label", (trials) => {
+    expect(compareWithSimulator(trials).filter((row) => !meetsTarget(row))).toEqual([]);
+  });
+
+  test.for([
+    ["D=3", 2, 6],
+    ["D=6", 4, 12],
+    ["D=4:Dlo=4:Dhi=5", 4, 5],
+  ] as const)("keeps each mesh within the bounds of %s", ([parameters, Dlo, Dhi]) => {
+    const { carrying } = run({
+      protocol: `gossipsub:${parameters}`,
+      topology: "complete",
+      sources: "r1",
+    });
+    for (let robot = 2; robot <= 40; robot++) {
+      // A robot forwards to its mesh, except for the sender, who may not be in it.
+      const copies = carrying(19).filter(({ from }) => from === robot).length;
+      expect(copies).toBeGreaterThanOrEqual(Dlo - 1);
+      expect(copies).toBeLessThanOrEqual(Dhi);
+    }
+  });
+
+  test("does not graft a pruned link during the backoff", () => {
+    const regrafts = (backoffMs: number) => {
+      const { named } = run({ protocol: `gossipsub:D=4:Dlo=4:Dhi=4:backoffMs=${backoffMs}` });
+      return named("graft").filter((graft) =>
+        named("prune").some(
+          ({ from, to, atMs }) => from === graft.to && to === graft.from && atMs + 10 < graft.atMs,
+        ),
+      ).length;
+    };
+    expect(regrafts(60_000)).toBe(0);
+    expect(regrafts(0)).toBeGreaterThan(0);
+  });
+
+  test("recovers lost words through its announcements", () => {
+    const lossy = (gossip: string) =>
+      run({ protocol: `gossipsub:D=2:floodPublish=false:${gossip}`, loss: 0.2 }).delivered;
+    expect(lossy("Dlazy=6")).toBeGreaterThan(0.995);
+    expect(lossy("Dlazy=0:gossipFactor=0")).toBeLessThan(0.95);
+  });
+
+  test("keeps a crashed peer until the timeout, and then only dials it", () => {
+    const { sent } = run({ protocol }, { kind: "crash-stop", robots: ["r1"], afterMs: 8000 });
+    const lastMs = (names: RegExp) =>
+      sent.findLast(({ to, name }) => to === 1 && names.test(name))!.atMs;
+    expect(lastMs(/push/)).toBeGreaterThan(15_000);
+    expect(lastMs(/push|ihave|ping/)).toBeLessThan(20_000);
+    expect(lastMs(/dial/)).toBeGreaterThan(25_000);
+  });
+
+  test("keeps its meshes through a long silence", () => {
+    const { named, p99Ms } = run({ protocol, words: 3, publishEveryMs: 30_000 });
+    expect(named("graft").at(-1)!.atMs).toBeLessThan(5000);
+    expect(p99Ms).toBeLessThan(100);
+  });
+
+  test("builds new meshes and publishes the overdue words after all robots restart", () => {
+    const powerCut = { kind: "power-cut", everyMs: 2000, downMs: 2000, untilMs: 5000 } as const;
+    const { sent, delivered } = run({ protocol, warmUpMs: 3000 }, powerCut);
+    expect(sent.filter(({ name }) => name === "dial").length).toBeGreaterThanOrEqual(400);
+    expect(delivered).toBe(1);
+  });
+
+  test.for<Rule>([
+    { kind: "deaf", robots: ["r2"], untilMs: 4000 },
+    { kind: "deaf", robots: ["r2"], afterMs: 4000, untilMs: 18_000 },
+    { kind: "crash", robots: ["r2"], everyMs: 4000, downMs: 100, untilMs: 18_000 },
+    { kind: "clock-skew", robots: ["r2"], skewMs: -3_600_000 },
+  ])("has a robot in the mesh after %j", (rule) => {
+    const { carrying } = run({ protocol, sources: "r1", words: 25 }, rule);
+    const peersOf = (end: "from" | "to") =>
+      carrying(24).filter((message) => message[end] === 2).length;
+    expect(Math.min(peersOf("from"), peersOf("to"))).toBeGreaterThanOrEqual(2);
+  });
+
+  test.for([
+    ["D=0", "D must be an integer of at least 1, got 0"],
+    ["Dlo=7", "Dlo must be an integer from 1 to 6, got 7"],
+    ["Dhi=many", "Dhi must be an integer of at least 6, got many"],
+    ["D=3:Dout=2", "Dout must be an integer from 0 to 1, got 2"],
+    ["gossipFactor=2", "gossipFactor must be from 0 to 1, got 2"],
+  ])("rejects %s", ([parameters, problem]) => {
+    expect(() => run({ protocol: `gossipsub:${parameters}` })).toThrow(problem);
+  });
+
+  test("is refused without a stream, with a command that works", async () => {
+    const { code, stderr } = await hearsayInProcess(["sim", "--protocol", "gossipsub:D=4"]);
+    expect(code).toBe(2);
+    const [, command] = /try npx hearsay (.*)/.exec(stderr)!;
+    expect(await hearsayInProcess(command!.split(" "))).toMatchObject({ code: 0, stderr: "" });
+  });
+});
+
+describe.for(["plumtree", "gossipsub"])("%s", (protocol) => {
+  test("splits the replies to a request for several words of 64 KiB", () => {
+    const settings = { protocol, sources: "r1", words: 6, publishEveryMs: 20, chunkBytes: 65_536 };
+    // Plumtree's first word has to build the tree before the others are lost.
+    const deaf = { kind: "loss", rate: 1, carrying: "update", to: ["r2"] } as const;
+    const { delivered, carrying } = run(settings, { ...deaf, afterMs: 5050, untilMs: 5300 });
+    expect(carrying(5).findLast(({ to }) => to === 2)!.atMs).toBeGreaterThan(5300);
+    expect(delivered).toBe(1);
+  });
+
+  test("gives the same run when its source is loaded as a protocol file", async () => {
+    const traceOf = async (name: string) => {
+      const args = ["sim", "--protocol", name, "--publish-every", "100ms", "--json"];
+      return (JSON.parse((await hearsayInProcess(args)).stdout) as { traceHash: string }).traceHash;
+    };
+    expect(await traceOf(pathOf(`robots/protocols/${protocol}.ts`))).toBe(await traceOf(protocol));
+  });
+
+  test("keeps the invariants under random faults", async () => {
+    const options = `--protocol ${protocol} --publish-every 200ms --words 10 --swarm --seeds ${runs(10, 500)}`;
+    expect(await hearsayInProcess(["sim", ...options.split(" ")])).toMatchObject({ code: 0 });
+  });
+});
