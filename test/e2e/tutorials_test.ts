@@ -58,7 +58,9 @@ class Tutorial {
 
   /** Returns the arguments of the hearsay command in the next block. */
   nextArgs(): string[] {
-    const code = this.next().replace(/^npm start( --)?/, "npx hearsay run");
+    const code = this.next()
+      .replace(/^npm start( --)?/, "npx hearsay run")
+      .replaceAll("\\\n", "");
     const words = /^npx hearsay (.*)/m.exec(code)![1]!.matchAll(/'([^']*)'|\S+/g);
     return Array.from(words, ([word, quoted]) => quoted ?? word);
   }
@@ -196,6 +198,13 @@ test("the simulator prints what its tutorial shows", async () => {
   expect(tutorial.isFinished).toBe(true);
 });
 
+test("the guide to gossipsub's degree shows the figures of its experiments", LONG, async () => {
+  const guide = new Tutorial("lab/gossipsub_degree");
+  await expectRun(guide);
+  await expectRun(guide);
+  expect(guide.isFinished).toBe(true);
+});
+
 test("the tutorial's flooding fails under loss, and once repaired wins on real robots", async () => {
   const tutorial = new Tutorial("robots/protocol_tutorial");
   tutorial.saveFile();
@@ -246,11 +255,11 @@ test("the examples in the guide to observers work", async () => {
 });
 
 test.each([
-  ["protocols", /hops\.ts:ttl=5:fanout=3[^]*died out in 20 of 20/],
-  ["topologies", /6 robots[^]*barbell\.txt \(7 edges\)/],
-])("the examples in the guide to %s work", async (name, output) => {
+  ["protocols", 3, /hops\.ts:ttl=5:fanout=3[^]*died out in 20 of 20/],
+  ["topologies", 1, /6 robots[^]*barbell\.txt \(7 edges\)/],
+])("the examples in the guide to %s work", async (name, commandsBeforeFile, output) => {
   const guide = new Tutorial(`robots/${name}`);
-  expect((await guide.start().finished).code).toBe(0);
+  for (let i = 0; i < commandsBeforeFile; i++) expect((await guide.start().finished).code).toBe(0);
   guide.saveFile();
   expect(await guide.start().finished).toMatchObject({
     code: 0,

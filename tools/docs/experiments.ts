@@ -1,6 +1,6 @@
 /**
  * `npm run docs:experiments`: runs the commands of docs/results/theory.md, and updates the table and
- * the charts in the section of each.
+ * the charts in the section of each. It also redraws the chart of docs/lab/gossipsub_degree.md.
  *
  * @module
  */
@@ -20,10 +20,11 @@ const ABOUT = "Run the experiments of docs/results/theory.md. Only its real runs
 const QUICK_FILE = "shape.csv";
 
 const PAGE = join(ROOT, "docs/results/theory.md");
+const GUIDE = join(ROOT, "docs/lab/gossipsub_degree.md");
 const WORK_DIRECTORY = join(ROOT, ".cache/experiments");
 
 /** Matches the file of an image. Its name ends with the chart, unless that is the measurement. */
-const IMAGE = /(?<=\]\()theory-[a-z]+(?:-(coverage|cost))?\.svg/g;
+const IMAGE = /(?:theory|gossipsub)-[a-z]+(?:-(coverage|cost))?\.svg/g;
 
 await pageCommand("docs:experiments", ABOUT, (quick, directory) => {
   // An experiment would otherwise reuse the runs of an earlier version of the code.
@@ -33,6 +34,7 @@ await pageCommand("docs:experiments", ABOUT, (quick, directory) => {
     .split(/^(?=## )/m)
     .map((text) => (quick && !text.includes(QUICK_FILE) ? text : updateSection(text, directory)));
   directory?.write("theory.md", sections.join(""));
+  if (!quick) updateSection(readFileSync(GUIDE, "utf8"), directory);
 });
 
 function updateSection(section: string, directory: PageDirectory | undefined): string {
