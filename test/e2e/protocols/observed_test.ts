@@ -232,6 +232,16 @@ test("no robot can be added to an observed run", LONG, async () => {
   });
 });
 
+test("no robot can be added to a stream of words, or taken over from its host", LONG, async () => {
+  const { run, start, name, store } = await setUp();
+  run(`--publish-every 10s --words 20 --warm-up 0 --robots 2`);
+  await logged(store, "published 1 word");
+  expect(await start(`robot ${name}`).finished).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("its stream measures only r1 to r2"),
+  });
+});
+
 test(
   "an overlay without an observer converges although crashes split its topology",
   LONG,
