@@ -137,6 +137,78 @@ describe("an observed run", REQUIRES_SIM_REDIS, () => {
   });
 });
 
+describe("a stream of words", REQUIRES_SIM_REDIS, () => {
+  // r1 publishes at 2, 4 and 6 s. Each word takes 500 ms to r2, and another 500 ms to r3.
+  const options =
+    "--robots 3 --topology line --sources r1 --protocol flood --words 3 --latency 500ms --gossip-interval 1s --publish-every 2s --warm-up 2s";
+  /** Returns the six latencies in ascending order, in tenths of a second. */
+  const latenciesOf = ({ deliveries }: RunResult): number[] =>
+    [1, 2, 3, 4, 5, 6].map((rank) =>
+      Math.round(deliveries!.coverageMs[Math.floor((100 * rank) / 6) - 1]! / 100),
+    );
+  // The coordinator injects this fault on its next tick, and the robot is back at 4.8 s.
+  const cut = { robots: ["r1"], afterMs: 3000, everyMs: 10, untilMs: 3010, downMs: 1700 };
+  // The seed starts this pause at 2.8 s.
+  const pause = { robots: ["r1"], everyMs: 3000, untilMs: 3000, forMs: 1700 };
+
+  test.for<[string, number, Rule[], number[]]>([
+    ["is up", 1, [], [5, 5, 5, 10, 10, 10]],
+    ["is late", 1, [{ kind: "late-start", robots: ["r1"], delayMs: 3000 }], [5, 5, 10, 10, 15, 20]],
+    ["is paused", 3, [{ kind: "pause", ...pause }], [5, 5, 10, 10, 10, 15]],
+    ["is down", 3, [{ kind: "power-cut", ...cut }], [5, 5, 10, 10, 13, 18]],
+  ])(
+    "counts from the due time if the publisher %s, in groups of %i",
+    async ([, size, rules, latencies]) => {
+      const result = await runWithFault(`${options} --robots-per-process ${size}`, ...rules);
+      expect(result).toMatchObject({ messages: { sent: 6 }, deliveries: { duplicates: 0 } });
+      expect(latenciesOf(result)).toEqual(latencies);
+    },
+  );
+
+  test("ignores what happens after the cool-down", async () => {
+    expect(await runWithFault(`${options} --cool-down 480ms`)).toMatchObject({
+      messages: { sent: 5, delivered: 4 },
+      deliveries: { count: 4, p99Ms: null },
+    });
+  });
+
+  test("outlasts the usual timeout during its warm-up and its cool-down", LONG, async () => {
+    const long = `${options} --gossip-interval 10s --warm-up 100s --cool-down 100s`;
+    expect(await runWithFault(long)).toMatchObject({ deliveries: { count: 6 } });
+  });
+
+  test.for([
+    ["coordinator", /"count":6,.*"deliveriesNote":null/],
+    ["redis", /"count":6,.*"deliveriesNote":null.*"attempts":2/],
+    ["host", /"deliveriesNote":"the figures lack whatever r1, r2, r3 did/],
+  ] as const)("is measured although its %s loses power", LONG, async ([victim, expected]) => {
+    const directory = await installJob();
+    const commands = {
+      coordinator: `run --run job --hosted 0 --wait 1m --json ${options}`,
+      host: "host job --hosted 3 --wait 1m",
+    };
+    await simulate({ shrink: false, out: false }, async (sim) => {
+      let output = "";
+      await sim.redis("redis");
+      for (const [name, command] of Object.entries(commands))
+        await sim.host(name, "./machine_program.ts", {
+          args: [
+            join(directory, "bin/hearsay.mjs"),
+            ...command.split(" "),
+            "--redis=redis://redis",
+          ],
+          readOnly: [directory],
+          onOutput: (line) => void (output += `${line}\n`),
+        });
+      await sim.sleep(5000);
+      sim.powerCut(victim);
+      await sim.restart(victim);
+      await sim.sleep(40_000);
+      assert.match(output, expected);
+    });
+  });
+});
+
 describe("the main job", REQUIRES_SIM_REDIS, () => {
   test("keeps its guarantees under seeded faults", async () => {
     const options = { seed: FIRST_SEED, seeds: runs(4, 500) };
