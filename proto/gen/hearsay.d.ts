@@ -97,6 +97,7 @@ export namespace hearsay {
             $unknowns?: Uint8Array[];
             wordCount: number;
             known: Uint8Array;
+            skippedBytes: number;
             static encode(m: hearsay.v1.Summary.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Summary & hearsay.v1.Summary.$Shape;
         }
@@ -105,6 +106,7 @@ export namespace hearsay {
             interface $Properties {
                 wordCount?: (number|null);
                 known?: (Uint8Array|null);
+                skippedBytes?: (number|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = hearsay.v1.Summary.$Properties;

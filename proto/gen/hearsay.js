@@ -731,6 +731,7 @@ export const hearsay = $root.hearsay = (() => {
              * @typedef {Object} hearsay.v1.Summary.$Properties
              * @property {number|null} [wordCount] Summary wordCount
              * @property {Uint8Array|null} [known] Summary known
+             * @property {number|null} [skippedBytes] Summary skippedBytes
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -779,6 +780,14 @@ export const hearsay = $root.hearsay = (() => {
             Summary.prototype.known = $util.newBuffer([]);
 
             /**
+             * Summary skippedBytes.
+             * @member {number} skippedBytes
+             * @memberof hearsay.v1.Summary
+             * @instance
+             */
+            Summary.prototype.skippedBytes = 0;
+
+            /**
              * Encodes the specified Summary message. Does not implicitly {@link hearsay.v1.Summary.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Summary
@@ -798,6 +807,8 @@ export const hearsay = $root.hearsay = (() => {
                     w.uint32(/* id 1, wireType 0 =*/8).uint32(m.wordCount);
                 if (m.known != null && $Object.hasOwnProperty.call(m, "known") && m.known.length)
                     w.uint32(/* id 2, wireType 2 =*/18).bytes(m.known);
+                if (m.skippedBytes != null && $Object.hasOwnProperty.call(m, "skippedBytes") && m.skippedBytes !== 0)
+                    w.uint32(/* id 3, wireType 0 =*/24).uint32(m.skippedBytes);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -858,6 +869,15 @@ export const hearsay = $root.hearsay = (() => {
                                 m.known = v;
                             else
                                 delete m.known;
+                            continue;
+                        }
+                    case 3: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.uint32())
+                                m.skippedBytes = v;
+                            else
+                                delete m.skippedBytes;
                             continue;
                         }
                     }

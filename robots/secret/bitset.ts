@@ -208,11 +208,13 @@ export class Bitset {
    * bytes are omitted.
    *
    * @param bytesMax Maximum length of the result. Indexes that do not fit are left out.
+   * @param skippedBytes Number of leading bytes to omit, which must be a multiple of 4.
    */
-  toBytes(bytesMax = Infinity): Uint8Array {
-    const byteAt = (i: number): number => (this.#word(i >>> 2) >>> ((i & 3) * 8)) & 0xff;
+  toBytes(bytesMax = Infinity, skippedBytes = 0): Uint8Array {
+    const byteAt = (i: number): number =>
+      (this.#word((i + skippedBytes) >>> 2) >>> ((i & 3) * 8)) & 0xff;
     // Find the length first, because `subarray()` is slow on a small array.
-    let length = Math.min(bytesMax, Math.ceil(this.#size / 8));
+    let length = Math.min(bytesMax, Math.ceil(this.#size / 8) - skippedBytes);
     while (length > 0 && byteAt(length - 1) === 0) length -= 1;
     const bytes = new Uint8Array(length);
     for (let i = 0; i < length; i++) bytes[i] = byteAt(i);
@@ -230,11 +232,11 @@ export class Bitset {
    * Decodes the output of {@linkcode toBytes}. Returns `undefined` if `bytes` does not fit in
    * `size` bits.
    */
-  static fromBytes(size: number, bytes: Uint8Array): Bitset | undefined {
+  static fromBytes(size: number, bytes: Uint8Array, skippedBytes = 0): Bitset | undefined {
     const set = new Bitset(size);
-    if (bytes.length > Math.ceil(size / 8)) return undefined;
+    if (bytes.length > Math.ceil(size / 8) - skippedBytes) return undefined;
     const words = Math.ceil(size / WORD_BITS);
-    for (let i = 0, at = 0; at < bytes.length; i++, at += 4) {
+    for (let i = skippedBytes / 4, at = 0; at < bytes.length; i++, at += 4) {
       const low = bytes[at]! | ((bytes[at + 1] ?? 0) << 8);
       const word = low | ((bytes[at + 2] ?? 0) << 16) | ((bytes[at + 3] ?? 0) << 24);
       set.#setWord(i, word);

@@ -18,18 +18,25 @@ import {
 
 const { Summary, Update } = hearsay.v1;
 
+/** Leading zeros are omitted in blocks of 64 words, because omitting fewer would save next to nothing. */
+const SKIPPED_BYTES_STEP = 8;
+
+const NO_WORDS = new Bitset(0);
+
 /**
  * Creates the codec for a secret of `wordCount` words. Decoding rejects data that is inconsistent
  * with that word count.
  */
 export function secretCodec(wordCount: number): ReplicaCodec<SecretSummary, SecretUpdate> {
   return {
-    encodeSummary: (summary) =>
-      Summary.encode({ wordCount, known: summary.toBytes() }).finish(true),
+    encodeSummary: (summary) => Summary.encode({ wordCount, ...fieldsOf(summary) }).finish(true),
     decodeSummary(bytes) {
       const decoded = tryDecode(() => Summary.decode(bytes));
       if (decoded?.wordCount !== wordCount) return undefined;
-      return Bitset.fromBytes(wordCount, decoded.known);
+      const { known, skippedBytes } = decoded;
+      return skippedBytes % SKIPPED_BYTES_STEP === 0
+        ? Bitset.fromBytes(wordCount, known, skippedBytes)
+        : undefined;
     },
     encodeUpdate,
     decodeUpdate(bytes) {
@@ -84,7 +91,7 @@ export function cachingSecretCodec(wordCount: number): ReplicaCodec<SecretSummar
   return {
     ...codec,
     encodeSummary: (summary) =>
-      Summary.encode({ wordCount, known: summary.toBytes() }, summaryWriter.reset()).finish(true),
+      Summary.encode({ wordCount, ...fieldsOf(summary) }, summaryWriter.reset()).finish(true),
     encodeUpdate(update) {
       let at = 0;
       for (const word of update) {
@@ -117,9 +124,12 @@ export function encodeUpdate(update: SecretUpdate): Uint8Array {
 /** Returns the encoded size of a message without encoding it. */
 export function secretMessageBytes(message: GossipMessage<SecretSummary, SecretUpdate>): number {
   const { summary, update } = message;
-  const knownBytes = summary?.byteLength ?? 0;
+  const skippedBytes = summary ? skippedBytesOf(summary) : 0;
+  const knownBytes = (summary?.byteLength ?? 0) - skippedBytes;
   const summaryBytes =
-    numberFieldBytes(summary?.size ?? 0) + (knownBytes && delimitedFieldBytes(knownBytes));
+    numberFieldBytes(summary?.size ?? 0) +
+    numberFieldBytes(skippedBytes) +
+    (knownBytes && delimitedFieldBytes(knownBytes));
   let updateBytes = 0;
   if (update !== undefined) {
     for (const { index, value } of update)
@@ -128,6 +138,17 @@ export function secretMessageBytes(message: GossipMessage<SecretSummary, SecretU
       );
   }
   return envelopeBytes(message, summaryBytes, updateBytes);
+}
+
+function fieldsOf(summary: SecretSummary): { known: Uint8Array; skippedBytes: number } {
+  const skippedBytes = skippedBytesOf(summary);
+  return { known: summary.toBytes(Infinity, skippedBytes), skippedBytes };
+}
+
+function skippedBytesOf(summary: SecretSummary): number {
+  const stepBits = 8 * SKIPPED_BYTES_STEP;
+  if (summary.size <= stepBits || summary.count === 0) return 0;
+  return SKIPPED_BYTES_STEP * Math.floor(summary.nextBeyond(NO_WORDS, 0) / stepBits);
 }
 
 /**

@@ -203,6 +203,19 @@ test("the caching codec agrees with the plain one on repeated, forged and damage
   );
 });
 
+test("mentions a late word of a long stream in a few bytes", () => {
+  const long = secretCodec(100_000);
+  for (const word of [0, 63, 64, 5000, 99_999]) {
+    const bytes = long.encodeSummary(Bitset.fromArray(100_000, [word])!);
+    expect(bytes.length).toBeLessThan(18);
+    expect(long.decodeSummary(bytes)!.toArray()).toEqual([word]);
+  }
+  for (const skippedBytes of [1, 12_504, 2 ** 32 - 8]) {
+    const fields = { wordCount: 100_000, known: Uint8Array.of(1), skippedBytes };
+    expect(long.decodeSummary(Summary.encode(fields).finish())).toBeUndefined();
+  }
+});
+
 const optional = <T>(values: fc.Arbitrary<T>) => fc.option(values, { nil: undefined });
 
 test("computes the exact size of a message without encoding it", () => {
@@ -215,7 +228,12 @@ test("computes the exact size of a message without encoding it", () => {
     wantsUpdate: fc.boolean(),
     offersUpdate: fc.boolean(),
     summary: optional(
-      fc.uint8Array({ maxLength: 256, size: "max" }).map((bytes) => Bitset.fromBytes(2048, bytes)!),
+      fc.oneof(
+        fc
+          .uint8Array({ maxLength: 256, size: "max" })
+          .map((bytes) => Bitset.fromBytes(2048, bytes)!),
+        fc.array(fc.nat(2047), { maxLength: 3 }).map((words) => Bitset.fromArray(2048, words)!),
+      ),
     ),
     update: optional(
       fc.array(

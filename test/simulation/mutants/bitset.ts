@@ -211,8 +211,8 @@ export const BITSET_ON_THE_WIRE: readonly Mutant[] = inFile(
   [
     {
       name: "bytes-of-wrong-word",
-      find: "(this.#word(i >>> 2) >>> ((i & 3) * 8))",
-      replace: "(this.#word(i >>> 2) >>> ((i & 1) * 8))",
+      find: ">>> ((i & 3) * 8))",
+      replace: ">>> ((i & 1) * 8))",
       description: "bytes 2 and 3 of each block repeat bytes 0 and 1",
     },
     {
@@ -223,8 +223,8 @@ export const BITSET_ON_THE_WIRE: readonly Mutant[] = inFile(
     },
     {
       name: "bytes-rounded-down",
-      find: "Math.min(bytesMax, Math.ceil(this.#size / 8))",
-      replace: "Math.min(bytesMax, Math.floor(this.#size / 8))",
+      find: "Math.min(bytesMax, Math.ceil(this.#size / 8)",
+      replace: "Math.min(bytesMax, Math.floor(this.#size / 8)",
       description: "does not encode the last partial byte",
     },
     {
@@ -235,8 +235,8 @@ export const BITSET_ON_THE_WIRE: readonly Mutant[] = inFile(
     },
     {
       name: "read-rejects-last-byte",
-      find: "if (bytes.length > Math.ceil(size / 8)) return undefined;",
-      replace: "if (bytes.length > Math.floor(size / 8)) return undefined;",
+      find: "if (bytes.length > Math.ceil(size / 8)",
+      replace: "if (bytes.length > Math.floor(size / 8)",
       description: "off by one: rejects a valid summary as too long",
     },
     {

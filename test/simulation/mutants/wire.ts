@@ -135,8 +135,8 @@ export const WIRE_MUTANTS: readonly Mutant[] = [
       },
       {
         name: "codec-count-of-known",
-        find: "Summary.encode({ wordCount, known: summary.toBytes() })",
-        replace: "Summary.encode({ wordCount: summary.count, known: summary.toBytes() })",
+        find: "Summary.encode({ wordCount, ...fieldsOf(summary) })",
+        replace: "Summary.encode({ wordCount: summary.count, ...fieldsOf(summary) })",
         description: "encodes the known count as the total, so summaries are rejected",
       },
       {
