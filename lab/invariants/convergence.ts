@@ -12,6 +12,9 @@ import { isAntiEntropy } from "../../robots/protocols/choice.ts";
 
 export const CONVERGENCE = "convergence";
 
+/** The `origin` of a violation after gossip has stopped, as opposed to a missed deadline. */
+export const DIED_OUT = "died out";
+
 export class Convergence extends Findings implements Checker {
   readonly #words: number;
   readonly #alive: Uint8Array;
@@ -62,7 +65,7 @@ export class Convergence extends Findings implements Checker {
     if (problems.length === 0) return;
     // If several robots have not converged, attribute the violation to the whole cluster (-1).
     const robot = problems.length === 1 ? last : -1;
-    this.report(atMs, robot, this.#describe(problems), this.#hasDiedOut ? "died out" : undefined);
+    this.report(atMs, robot, this.#describe(problems), this.#hasDiedOut ? DIED_OUT : undefined);
   }
 
   #describe(problems: readonly string[]): string {

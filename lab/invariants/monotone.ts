@@ -27,11 +27,11 @@ export class Monotone extends Findings implements Checker {
   /** The words in the message that is being handled, if it has any. */
   #update: readonly IndexedValue[] | undefined;
 
-  constructor({ robots, words }: GroundTruth) {
+  constructor({ robots, words, stream }: GroundTruth) {
     super("monotone");
     this.#empty = new Bitset(words.length);
     this.#seen = Array.from({ length: robots });
-    this.#shares = Array.from({ length: robots });
+    this.#shares = Array.from({ length: robots }, () => stream && this.#empty);
   }
 
   generationStarted(robot: RobotView, atMs: number): void {

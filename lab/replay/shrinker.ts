@@ -8,7 +8,7 @@ import { canApplyCrashes } from "../../lib/faults/permanent_crashes.ts";
 import { namedSources, overlapOf, rangeName } from "../../lib/robot_list.ts";
 import { parseRule, restrictPlan } from "../../lib/faults/restrict_plan.ts";
 import { topologyProblem, type FileTopology, Graph } from "../../lib/gossip/topology.ts";
-import { CONVERGENCE } from "../invariants/convergence.ts";
+import { CONVERGENCE, DIED_OUT } from "../invariants/convergence.ts";
 import { roundsAllowed } from "../simulator/swarm.ts";
 import { DEFAULT_SCENARIO, type RobotScenario, type SkippedTick } from "../simulator/scenario.ts";
 import {
@@ -101,6 +101,12 @@ class RobotTrials {
 
   get #isAboutConvergence(): boolean {
     return this.#failing().violation.checker === CONVERGENCE;
+  }
+
+  /** The result of a stream has no die-out, because only its check of convergence looks for one. */
+  get #hasDiedOut(): boolean {
+    const { outcome, violation } = this.#failing();
+    return Boolean(outcome.result?.diedOut) || violation.origin === DIED_OUT;
   }
 
   all(): Trials<RobotScenario> {
@@ -253,14 +259,14 @@ class RobotTrials {
       () => this.#best.plan.rules,
       // After a die-out, no time window is narrowed. An edited protocol sends at other times,
       // so it could pass the replay merely by missing a narrow window.
-      () => (this.#failing().outcome.result?.diedOut ? 0 : this.#best.faultsMs),
+      () => (this.#hasDiedOut ? 0 : this.#best.faultsMs),
       (rules) => this.#withRules(rules),
     );
   }
 
   /** Tries each rule without its start time, which gossip on a smaller graph may not reach. */
   *#startRulesAtZero(): Trials<RobotScenario> {
-    if (!this.#failing().outcome.result?.diedOut) return;
+    if (!this.#hasDiedOut) return;
     for (const [index, { afterMs, ...rest }] of this.#best.plan.rules.entries()) {
       if (!afterMs) continue;
       for (const rule of parseRule(rest))
@@ -275,7 +281,7 @@ class RobotTrials {
   /** Removes ticks that are not needed to reproduce the failure. */
   *#dropTicks(): Trials<RobotScenario> {
     // Gossip cannot die out before every robot has run, so skipping ticks only postpones the end.
-    if (this.#failing().outcome.result?.diedOut) return;
+    if (this.#hasDiedOut) return;
     const { robots, faultsMs, gossipMs, convergenceRoundsMax, skippedTicks = [] } = this.#best;
     const lastMs = this.#best.stream
       ? this.#failing().violation.atMs

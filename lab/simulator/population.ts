@@ -145,8 +145,8 @@ export class Population {
 
   /** Returns the words that a robot must publish now, and counts them as published. */
   takeDueWords(index: number, nowMs: number): SecretUpdate {
-    const share = this.#shares[index];
-    if (this.#stream === undefined || share === undefined) return [];
+    if (this.#stream === undefined) return [];
+    const share = this.share(index);
     const first = this.#publishedCounts.get(index) ?? 0;
     let end = first;
     while (end < share.length && publishAtMs(this.#stream, share[end]!.index) <= nowMs) end += 1;

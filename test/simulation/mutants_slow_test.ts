@@ -104,16 +104,21 @@ describe("mutation testing", () => {
   });
 
   test(
-    "catches each mutant of topologies and protocols with the intended checker",
+    "catches each mutant of topologies, protocols and streams with the intended checker",
     LONG,
     async () => {
       const tasks = PROTOCOL_MUTANTS.map((mutant) => taskOf(mutant, editsOf(mutant)));
-      const found = await runMutants(tasks, { seeds: SEEDS, jobs: JOBS });
+      // The hardest of these needs 625 seeds; see docs/results/mutants.md.
+      const found = await runMutants(tasks, { seeds: 1000, jobs: JOBS });
       expect(found.map(({ checker }) => checker)).toEqual([
         "neighbors_only",
         "exchange",
         "supervision",
         "immutable",
+        "monotone",
+        "monotone",
+        "immutable",
+        "convergence",
       ]);
     },
   );

@@ -41,6 +41,29 @@ test("every display has the Wilson interval for reaching every robot", async () 
   expect(scores).toEqual([expect.closeTo(-1.96, 3), expect.closeTo(1.96, 3)]);
 });
 
+test("no display of a stream averages only the runs that reached a percentile", async () => {
+  const { rows, table, page, measurement, coverage, cost } = await displays(
+    "--protocol flood --robots 2 --publish-every 1s --loss 0,0.5 --latency 30ms",
+  );
+  const missed = rows.filter((row) => row["p99_latency_ms"] === "Inf").length;
+  expect(missed).toBeGreaterThan(0);
+  expect(missed).toBeLessThan(10);
+  for (const text of [table, page, measurement, cost]) {
+    expect(text).toContain("30.0 ± 0.0");
+    expect(text).toContain(`∞ in ${missed}/10`);
+  }
+  expect(coverage).toContain("age of the word (ms)");
+  expect(cost).toContain("Bytes per delivery against 99th-percentile latency (ms)");
+});
+
+test.for([
+  ["--coverage 0.5", "cannot use --coverage with --publish-every"],
+  ["--measure rounds", "--measure must be one of delivered, p50_latency_ms"],
+  ["--protocol flood,swim", "an observer or a stream of words, not both"],
+])("a stream refuses %s", async ([options, error]) => {
+  await expect(experiment(`--publish-every 1s ${options}`)).rejects.toThrow(error);
+});
+
 test("the interval of a fraction stays between 0 and 1", async () => {
   const { summary, table } = await displays(
     "--protocol flood --topology ring --loss 0.2,0.3 --measure delivered --seeds 3",

@@ -84,6 +84,54 @@ export function recountObserved(trace: string, robots: number): Record<string, n
   };
 }
 
+/** Returns each measured column of a stream, whose word `i` is due at `warmUpMs + i * everyMs`. */
+export function recountStream(
+  trace: string,
+  settings: Readonly<Record<"robots" | "words" | "everyMs" | "warmUpMs" | "coolDownMs", number>>,
+  publishers: ReadonlySet<string>,
+): Record<string, string | number | undefined> {
+  const { robots, words, everyMs, warmUpMs, coolDownMs } = settings;
+  const { survivors, steps } = readSurvivors(trace, robots);
+  const endMs = warmUpMs + (words - 1) * everyMs + coolDownMs;
+  const latenciesMs = new Map<string, number>();
+  for (const robot of survivors)
+    for (let word = 0; word < words; word++)
+      if (!publishers.has(`${robot} ${word}`)) latenciesMs.set(`${robot} ${word}`, Infinity);
+  let copies = 0;
+  let sentBytes = 0;
+  for (const { kind, atMs, robot, update = [], bytes } of steps) {
+    if (atMs < warmUpMs || atMs > endMs) continue;
+    if (kind === "sent") sentBytes += bytes!;
+    for (const word of kind === "received" ? update : []) {
+      copies += 1;
+      if (latenciesMs.get(`${robot} ${word}`) === Infinity)
+        latenciesMs.set(`${robot} ${word}`, atMs - warmUpMs - word * everyMs);
+    }
+  }
+  const sorted = Float64Array.from(latenciesMs.values()).sort();
+  const count = sorted.filter(Number.isFinite).length;
+  const round = (value: number) => Math.round(1000 * value) / 1000;
+  const percentile = (percent: number) => {
+    const latencyMs = sorted.find((_, i) => 100 * (i + 1) >= percent * sorted.length)!;
+    return latencyMs === Infinity ? "Inf" : round(latencyMs);
+  };
+  return {
+    status: "measured",
+    survivors: survivors.size,
+    delivered: count / sorted.length,
+    p50_latency_ms: percentile(50),
+    p99_latency_ms: percentile(99),
+    duplicates_per_delivery: count ? round((copies - count) / count) : undefined,
+    bytes_per_delivery: count ? round(sentBytes / count) : undefined,
+  };
+}
+
+/** Returns `"<robot> <word>"` for each publication in a trace. */
+export function publishersOf(trace: string): Set<string> {
+  const publications = readSurvivors(trace, 0).all.filter(({ kind }) => kind === "published");
+  return new Set(publications.map(({ robot, word }) => `${robot} ${word}`));
+}
+
 function readSurvivors(trace: string, robots: number) {
   const all = trace
     .trimEnd()
@@ -101,6 +149,7 @@ interface Step {
   readonly robot: number;
   readonly knows?: readonly number[];
   readonly update?: readonly number[];
+  readonly word?: number;
   readonly bytes?: number;
   readonly values?: Readonly<Record<string, number>>;
 }

@@ -7,7 +7,7 @@ import { SPREADING_PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { LONG, runs } from "../../support/runs.ts";
 import { hearsayInProcess } from "../in_process.ts";
-import { recount, recountObserved } from "./recount.ts";
+import { publishersOf, recount, recountObserved, recountStream } from "./recount.ts";
 import { experiment } from "./support.ts";
 
 const PROTOCOLS = [...SPREADING_PROTOCOL_NAMES, "forward.mjs"];
@@ -15,6 +15,7 @@ const PROTOCOLS = [...SPREADING_PROTOCOL_NAMES, "forward.mjs"];
 /** The columns that the recount need not have. A new column fails the tests until one of them has it. */
 const UNMEASURED = new Set([
   ..."robots protocol topology words copies loss kill_every_ms crash crash_at_ms".split(" "),
+  ..."publish_every_ms warm_up_ms cool_down_ms chunk_bytes latency bandwidth".split(" "),
   ..."target_coverage mode seed overload note directory command".split(" "),
 ]);
 
@@ -55,6 +56,36 @@ test.each(["--loss 0.2 --kill-every 300ms", "--crash 0,0.3 --crash-at 0,250ms"])
     }
   },
 );
+
+test.each([
+  "--loss 0,0.4",
+  "--kill-every 300ms,40ms",
+  "--crash 0.3 --crash-at 0,3500ms --copies 1,2",
+  "--loss 0.2 --kill-every 200ms --crash 0.2 --latency 20ms..80ms --chunk-bytes 30000",
+])("the rows of streams match their traces with %s", async (options) => {
+  await compareStreams(16, `${options} --seeds ${runs(1, 20)}`);
+});
+
+test("the rows of a stream to 1,000 robots match their traces", LONG, async () => {
+  await compareStreams(1000, "--loss 0.1 --kill-every 20ms --crash 0.1 --seeds 1");
+});
+
+async function compareStreams(robots: number, options: string): Promise<void> {
+  const stream = { robots, words: 7, everyMs: 150, warmUpMs: 3000, coolDownMs: 900 };
+  const { rows } = await experiment(
+    `--protocol anti-entropy,rumor,flood,plumtree,gossipsub --robots ${robots} --topology random-regular:degree=6 --words 7 --publish-every 150ms --warm-up 3s --cool-down 900ms ${options} --jobs 1`,
+  );
+  for (const row of rows) {
+    const args = [...row["command"]!.split(" ").slice(1), "--trace", "--json"];
+    const { stdout, code } = await hearsayInProcess(args);
+    expect(code, row["command"]).toBe(0);
+    const publishers = publishersOf(stdout);
+    expect(publishers.size, row["command"]).toBe(7 * Number(row["copies"]));
+    expect(measuredCells(row), row["command"]).toEqual(
+      measuredCells(recountStream(stdout, stream, publishers)),
+    );
+  }
+}
 
 /** Checks each row of an experiment with all protocols on a ring with chords, and returns the statuses. */
 async function compareRows(robots: number, options: string): Promise<string[]> {

@@ -140,6 +140,23 @@ describe("a broken promise of convergence", () => {
     });
   });
 
+  test("in a stream is shrunk on the same network, and replays", async () => {
+    writeProtocol(FLOOD);
+    const stream = "--publish-every 50ms --words 8 --latency 20ms..30ms --bandwidth 1Mbit";
+    const found = await run(`--protocol mine.js ${stream} --swarm --seeds 5 --jobs 1 --out a.json`);
+    expect(found.code).toBe(1);
+    expect(found.stdout).toMatch(/smallest +2 robots, 1 word, 1 rule: .*gossip died out/);
+    expect(JSON.parse(readFileSync("a.json", "utf8")).scenario).toMatchObject({
+      stream: { everyMs: 50, coolDownMs: 1 },
+      network: { latency: { minMs: 20, maxMs: 30 }, mbitPerSec: 1 },
+    });
+    const replay = await run("--replay a.json");
+    expect(replay).toMatchObject({ code: 1, stderr: "" });
+    expect(replay.stdout).toMatch(/publishes word 0[^]*trace matches/);
+    editProtocol("repeats: false", "repeats: true");
+    expect((await run("--replay a.json")).code).toBe(0);
+  });
+
   test.for([
     ["edges.txt", 2],
     ["random-regular:degree=3", 4],

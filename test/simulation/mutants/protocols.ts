@@ -1,5 +1,5 @@
 /**
- * Mutants that show only on a graph, or with a protocol other than anti-entropy.
+ * Mutants that show only on a graph, in a stream, or with a protocol other than anti-entropy.
  *
  * @module
  */
@@ -42,4 +42,38 @@ export const PROTOCOL_MUTANTS: readonly Mutant[] = [
     ],
     { setup: "flood" },
   ),
+  ...inFile(
+    "lab/simulator/population.ts",
+    [
+      {
+        name: "stream-share-not-withheld",
+        find: "share.slice(0, this.#publishedCounts.get(index) ?? 0)",
+        replace: "share",
+        description: "a robot knows its words before they are due",
+      },
+      {
+        name: "stream-restart-loses-published-words",
+        find: "share.slice(0, this.#publishedCounts.get(index) ?? 0)",
+        replace: "[]",
+        description: "a restarted publisher does not reload the words that it has published",
+      },
+    ],
+    { setup: "stream" },
+  ),
+  {
+    name: "stream-publication-not-merged",
+    file: "robots/engine/robot.ts",
+    find: "    else this.merge(message, nowMs, effects);\n",
+    replace: "",
+    description: "anti-entropy ignores the words that its robot publishes",
+    setup: "stream",
+  },
+  {
+    name: "stream-late-word-never-published",
+    file: "lab/simulator/world.ts",
+    find: "    this.#startProtocol(robot);\n    this.publishDue(robot);",
+    replace: "    this.#startProtocol(robot);",
+    description: "a publisher that was down does not catch up when it restarts",
+    setup: "stream",
+  },
 ];

@@ -12,6 +12,7 @@ import { RunReport } from "../../../coordinator/results/report.ts";
 import { resultOf as resultOfEnding } from "../../../coordinator/results/run_result.ts";
 import type { SimulationStep } from "../../../lab/simulator/step.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
+import { planSimulation } from "../../../lab/sweep/plan.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { toWordSet } from "../../../lib/knowledge.ts";
@@ -337,4 +338,28 @@ it("does not guess how a killed robot got a word that it passed on", async () =>
   await page.selectOption("#robot", "r3");
   expect(await page.textContent("#path h3")).toBe("Path: ? › r2 › r3");
   expect(await page.textContent("#path")).toContain("no record of how r2 got it: r2 went down");
+});
+
+it("opens a stream at its last word, whose tree Plumtree has learned", async () => {
+  const { series } = planSimulation({
+    protocol: "plumtree",
+    robots: 20,
+    topology: "random-regular:degree=6",
+    publishEveryMs: 500,
+    words: 10,
+    sources: "1",
+    latency: "30ms",
+  });
+  const page = await simulatedRun(series.base);
+  expect(await page.textContent("#tree-title")).toMatch(
+    /word 9: 20 of 20 robots, with 19 messages/,
+  );
+  const rows = await page.locator("#tree button").allTextContents();
+  expect(rows[0]).toMatch(/^r\d+ publisher 0 ms$/);
+  expect(rows.filter((row) => row.endsWith(" 30 ms"))).toHaveLength(6);
+  await page.fill("#word", "0");
+  expect(await page.textContent("#tree-title")).toContain("with 101 messages");
+  expect(await page.textContent("#deliveries")).toContain("Delivered: 100% (190 of 190)");
+  expect(await page.locator("main").innerText()).not.toMatch(/secret|winner/i);
+  await expectAccessible(page);
 });
