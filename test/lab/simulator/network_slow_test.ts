@@ -78,6 +78,11 @@ function travelsOf(run: Recording) {
   });
 }
 
+/** Lists the recipients of the messages from the first generation of r1. */
+function peersOf(steps: readonly { messageId: string; peer: number }[]): number[] {
+  return steps.filter(({ messageId }) => messageId.startsWith("r1-1-")).map(({ peer }) => peer);
+}
+
 describe("flooding", () => {
   test("equals Dijkstra's algorithm at every percentile with constant latencies", () => {
     const run = record(FLOOD);
@@ -149,8 +154,6 @@ describe("a message", () => {
       { ...settings, faultsMs: 1000 },
     );
     const crashMs = stepsOf(run, "generation-ended")[0]!.atMs;
-    const peersOf = (steps: readonly { messageId: string; peer: number }[]) =>
-      steps.filter(({ messageId }) => messageId.startsWith("r1-1-")).map(({ peer }) => peer);
     // The second message has left by then, but is still on its way.
     expect(crashMs).toSatisfy((ms: number) => ms > 210 && ms < 250);
     expect(peersOf(travelsOf(run))).toEqual([1, 1, 2, 2]);
