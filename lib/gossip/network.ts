@@ -322,13 +322,11 @@ export function describeNetwork(
 
 /** Describes a latency: `latency 20 to 80 ms`. */
 export function describeLatency(latency: Latency, robots: number): string {
-  const describe = ({ minMs, maxMs }: LatencyRange): string =>
-    `latency ${[...new Set([minMs, maxMs])].map((ms) => formatThousands(ms, 3)).join(" to ")} ms`;
-  if ("minMs" in latency) return describe(latency);
+  if ("minMs" in latency) return describeRange(latency);
   const { length } = latency.regions;
   const rowsMs = latency.rowsMs.slice(0, robots).map((row) => row.slice(0, robots));
   const part = robots < length ? `the first ${robots} of ` : "";
-  return `${describe(latencyRangeOf({ ...latency, rowsMs }))} in ${part}${pluralize(length, "region")}`;
+  return `${describeRange(latencyRangeOf({ ...latency, rowsMs }))} in ${part}${pluralize(length, "region")}`;
 }
 
 /** Says how the robots exceeded their bandwidth, or returns `undefined` if they did not. */
@@ -343,6 +341,10 @@ export function describeCongestion(counts: UploadCounts | undefined): string | u
 }
 
 const NUMBER = /^(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
+
+function describeRange({ minMs, maxMs }: LatencyRange): string {
+  return `latency ${[...new Set([minMs, maxMs])].map((ms) => formatThousands(ms, 3)).join(" to ")} ms`;
+}
 
 /** Splits a line at the commas outside quotes. Spreadsheets and R put names in quotes. */
 function cellsOf(line: string): string[] {
