@@ -3,7 +3,10 @@
  *
  * @module
  */
-import { execFile } from "node:child_process";
+import assert from "node:assert/strict";
+import { execFile, spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -11,6 +14,8 @@ import { promisify } from "node:util";
 import type { RunResult } from "../coordinator/results/run_result.ts";
 
 export const CLI = join(import.meta.dirname, "../bin/hearsay.mjs");
+
+const SKEWED_CLOCK = new URL("../test/support/skewed_clock.mjs", import.meta.url);
 
 /** Runs a command with `--json` and parses its output. @throws Error if the command fails. */
 export async function hearsayJson<Result>(args: readonly string[]): Promise<Result> {
@@ -31,5 +36,34 @@ export async function realRun(redisUrl: string, options: readonly string[]): Pro
     return await hearsayJson(["run", `--runs-dir=${directory}`, `--redis=${redisUrl}`, ...options]);
   } finally {
     await rm(directory, { recursive: true, force: true });
+  }
+}
+
+/**
+ * Runs real robots on the coordinator's host and on a second one.
+ *
+ * @param hostedRobots Number of robots on each host.
+ * @param skewMs How far the wall clock of the second host and its robots is ahead.
+ */
+export async function runOnTwoHosts(
+  redisUrl: string,
+  options: readonly string[],
+  hostedRobots: number,
+  skewMs = 0,
+): Promise<RunResult> {
+  const run = `bench-${randomUUID()}`;
+  const hosted = `--hosted=${hostedRobots}`;
+  const args = [CLI, "host", run, hosted, `--redis=${redisUrl}`, "--wait=1m", "--host-name=second"];
+  const skew = { NODE_OPTIONS: `--import ${SKEWED_CLOCK.href}`, HEARSAY_TEST_SKEW_MS: `${skewMs}` };
+  const env = { ...process.env, ...(skewMs !== 0 && skew) };
+  const host = spawn(process.execPath, args, { stdio: "ignore", env });
+  const exited = once(host, "exit");
+  try {
+    const result = await realRun(redisUrl, [...options, hosted, `--run=${run}`]);
+    assert.equal(result.hosts.length, 2);
+    return result;
+  } finally {
+    host.kill();
+    await exited;
   }
 }

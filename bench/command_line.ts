@@ -32,6 +32,7 @@ import { sessions } from "./sessions.ts";
 import { simulatedHttp } from "./simulated_http.ts";
 import { simulator } from "./simulator.ts";
 import { start } from "./start.ts";
+import { streamAgreements } from "./stream_agreement.ts";
 import { transport } from "./transport.ts";
 import { workbench } from "./workbench.ts";
 import { observedGroups, observedProcesses } from "./observed_agreement.ts";
@@ -45,6 +46,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   agreementOfGroups,
   observedProcesses,
   observedGroups,
+  ...streamAgreements,
   agreementWithSerf,
   agreementWithGossipsub,
   scaleRuns,

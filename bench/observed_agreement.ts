@@ -4,9 +4,6 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { randomUUID } from "node:crypto";
-import { once } from "node:events";
 import type { RunResult } from "../coordinator/results/run_result.ts";
 import { simulate } from "../lab/simulator/simulate.ts";
 import { planSimulation } from "../lab/sweep/plan.ts";
@@ -14,7 +11,7 @@ import { formatObserved, type RunObservation } from "../lib/gossip/observation.t
 import { settingArguments, type SettingValues } from "../robots/settings.ts";
 import { mean, sum } from "../tools/statistics.ts";
 import { atLeast, atMost, type Benchmark, type Row } from "./benchmark.ts";
-import { CLI, realRun } from "./command.ts";
+import { realRun, runOnTwoHosts } from "./command.ts";
 import { pluralize } from "../lib/format.ts";
 
 interface Comparison {
@@ -99,7 +96,11 @@ function agreement(
           progress(`${name}, run ${seed}`);
           const options = settingArguments({ ...given, seed: String(seed) });
           const result = await (hasTwoHosts
-            ? runOnTwoHosts(redisUrl, options, robots / 2)
+            ? runOnTwoHosts(
+                redisUrl,
+                [...options, `--robots-per-process=${robots / 2}`],
+                robots / 2,
+              )
             : realRun(redisUrl, options));
           assert.deepEqual(result.observation!.curve[0], simulated[seed - 1]!.curve[0]);
           results.push(result);
@@ -134,30 +135,4 @@ function compare(label: string, real: number[], simulated: number[], overloaded:
 /** Returns a function that averages a value over the second half of a run. */
 function settled(name: string): (observation: RunObservation) => number {
   return ({ curve }) => mean(curve.slice(curve.length >> 1).map(({ values }) => values[name]!));
-}
-
-/** Runs one group of robots on the coordinator's host, and another on a second one. */
-async function runOnTwoHosts(
-  redisUrl: string,
-  options: readonly string[],
-  groupSize: number,
-): Promise<RunResult> {
-  const run = `bench-${randomUUID()}`;
-  const hosted = `--hosted=${groupSize}`;
-  const args = [CLI, "host", run, hosted, `--redis=${redisUrl}`, "--wait=1m", "--host-name=second"];
-  const host = spawn(process.execPath, args, { stdio: "ignore" });
-  const exited = once(host, "exit");
-  try {
-    const result = await realRun(redisUrl, [
-      ...options,
-      hosted,
-      `--run=${run}`,
-      `--robots-per-process=${groupSize}`,
-    ]);
-    assert.equal(result.hosts.length, 2);
-    return result;
-  } finally {
-    host.kill();
-    await exited;
-  }
 }
