@@ -166,10 +166,9 @@ export function meshBounds(
   parameters: GossipsubParameters,
 ): Record<"Dlo" | "Dhi" | "Dout", number> {
   const { D } = parameters;
-  const resolve = (text: string, auto: number) => (text === "auto" ? auto : Number(text || NaN));
-  const Dlo = resolve(parameters.Dlo, Math.ceil((2 * D) / 3));
-  const Dhi = resolve(parameters.Dhi, 2 * D);
-  return { Dlo, Dhi, Dout: resolve(parameters.Dout, Math.min(2, outboundMax(D, Dlo))) };
+  const Dlo = boundOf(parameters.Dlo, Math.ceil((2 * D) / 3));
+  const Dhi = boundOf(parameters.Dhi, 2 * D);
+  return { Dlo, Dhi, Dout: boundOf(parameters.Dout, Math.min(2, outboundMax(D, Dlo))) };
 }
 
 /** Creates one robot's view of which neighbors have subscribed, and which of those are in its mesh. */
@@ -268,6 +267,11 @@ function createPeers(robot: ProtocolRobot, parameters: GossipsubParameters) {
       }
     },
   };
+}
+
+/** Parses a bound. An empty text is not a number, although `Number` would make it 0. */
+function boundOf(text: string, auto: number): number {
+  return text === "auto" ? auto : Number(text || NaN);
 }
 
 /** Returns the largest `Dout` that the specification allows. */

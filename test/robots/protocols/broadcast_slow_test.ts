@@ -8,6 +8,7 @@ import { meetsTarget } from "../../../bench/benchmark.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
+import { compileProtocol } from "../../../robots/protocols/compile.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
 import { hearsayInProcess } from "../../cli/in_process.ts";
 import { runs } from "../../support/runs.ts";
@@ -24,7 +25,7 @@ const pathOf = (path: string) => fileURLToPath(new URL(`../../../${path}`, impor
 
 /** Simulates a stream. In its messages, robots are numbered from 1. */
 function run(settings: SettingValues, ...rules: Rule[]) {
-  const { series } = planSimulation({
+  const { series, protocolSource } = planSimulation({
     robots: 40,
     topology: "random-regular:degree=10",
     words: 20,
@@ -34,6 +35,7 @@ function run(settings: SettingValues, ...rules: Rule[]) {
   });
   const sent: Sent[] = [];
   const { result } = simulate(series.base, {
+    protocolModule: protocolSource && compileProtocol(protocolSource),
     recorder(step) {
       if (step.kind !== "sent" || "content" in step) return;
       const { atMs, robot, peer, name, update = [] } = step;
@@ -55,8 +57,12 @@ describe("Plumtree", () => {
   test.for([undefined, "20ms..80ms", pathOf("docs/examples/regions.csv")])(
     "duplicates only the first word of one publisher, with the latency %s",
     (latency) => {
-      for (const seed of ["1", "2", "3"]) {
-        const { delivered, duplicates, carrying } = run({ ...ONE_PUBLISHER, latency, seed });
+      for (let seed = 1; seed <= runs(1, 20); seed++) {
+        const { delivered, duplicates, carrying } = run({
+          ...ONE_PUBLISHER,
+          latency,
+          seed: `${seed}`,
+        });
         // A flood takes 2E - n + 1 messages, and a tree n - 1.
         const copies = Array.from({ length: 20 }, (_, word) => carrying(word).length);
         expect(copies).toEqual([400 - 39, ...Array<number>(19).fill(39)]);
@@ -107,24 +113,23 @@ describe("gossipsub", () => {
     }
   });
 
-  test("does not graft a pruned link during the backoff", () => {
-    const regrafts = (backoffMs: number) => {
-      const { named } = run({ protocol: `gossipsub:D=4:Dlo=4:Dhi=4:backoffMs=${backoffMs}` });
-      return named("graft").filter((graft) =>
-        named("prune").some(
-          ({ from, to, atMs }) => from === graft.to && to === graft.from && atMs + 10 < graft.atMs,
-        ),
-      ).length;
-    };
-    expect(regrafts(60_000)).toBe(0);
-    expect(regrafts(0)).toBeGreaterThan(0);
+  test.for([0, 60_000])("grafts a pruned link only after a backoff of %i ms", (backoffMs) => {
+    const { named } = run({ protocol: `gossipsub:D=4:Dlo=4:Dhi=4:backoffMs=${backoffMs}` });
+    const prunes = named("prune");
+    const hasRegrafted = named("graft").some((graft) =>
+      // A prune takes up to 10 ms to arrive.
+      prunes.some(
+        ({ from, to, atMs }) => from === graft.to && to === graft.from && atMs + 10 < graft.atMs,
+      ),
+    );
+    expect(hasRegrafted).toBe(backoffMs === 0);
   });
 
   test("recovers lost words through its announcements", () => {
-    const lossy = (gossip: string) =>
-      run({ protocol: `gossipsub:D=2:floodPublish=false:${gossip}`, loss: 0.2 }).delivered;
-    expect(lossy("Dlazy=6")).toBeGreaterThan(0.995);
-    expect(lossy("Dlazy=0:gossipFactor=0")).toBeLessThan(0.95);
+    const sparse = "gossipsub:D=2:floodPublish=false";
+    const silent = `${sparse}:Dlazy=0:gossipFactor=0`;
+    expect(run({ protocol: sparse, loss: 0.2 }).delivered).toBeGreaterThan(0.995);
+    expect(run({ protocol: silent, loss: 0.2 }).delivered).toBeLessThan(0.95);
   });
 
   test("keeps a crashed peer until the timeout, and then only dials it", () => {
@@ -189,12 +194,11 @@ describe.for(["plumtree", "gossipsub"])("%s", (protocol) => {
     expect(delivered).toBe(1);
   });
 
-  test("gives the same run when its source is loaded as a protocol file", async () => {
-    const traceOf = async (name: string) => {
-      const args = ["sim", "--protocol", name, "--publish-every", "100ms", "--json"];
-      return (JSON.parse((await hearsayInProcess(args)).stdout) as { traceHash: string }).traceHash;
-    };
-    expect(await traceOf(pathOf(`robots/protocols/${protocol}.ts`))).toBe(await traceOf(protocol));
+  test("gives the same run when its source is loaded as a protocol file", () => {
+    const { sent } = run({ protocol, words: 3 });
+    expect(run({ protocol: pathOf(`robots/protocols/${protocol}.ts`), words: 3 }).sent).toEqual(
+      sent,
+    );
   });
 
   test("keeps the invariants under random faults", async () => {
