@@ -71,6 +71,14 @@ for (const [rows, tier] of byTier<Row>([["flood", 200, "random-regular", 100]], 
     },
   );
 
+test.for(["plumtree", "gossipsub:joinMs=500"])("%s delivers a stream", LONG, async (protocol) => {
+  const { run } = await setUp();
+  const stream = "--publish-every 200ms --words 10 --warm-up 2s --sources 1";
+  const robots = "--robots 20 --robots-per-process 10 --topology random-regular:degree=8";
+  const { deliveries } = await finish(run(`--protocol ${protocol} ${robots} ${stream}`));
+  expect(deliveries).toMatchObject({ count: 190, delivered: 1 });
+});
+
 test("flooding many words through a hub loses no message", LONG, async () => {
   const { run } = await setUp();
   const result = await finish(

@@ -125,6 +125,12 @@ describe("gossipsub", () => {
     expect(hasRegrafted).toBe(backoffMs === 0);
   });
 
+  test("grafts a new subscriber without waiting for a heartbeat", () => {
+    const { named } = run({ protocol: "gossipsub:heartbeatMs=100000000", words: 2 });
+    const first = named("subscribe")[0]!.from;
+    expect(named("graft").filter(({ from }) => from === first)).not.toEqual([]);
+  });
+
   test("recovers lost words through its announcements", () => {
     const sparse = "gossipsub:D=2:floodPublish=false";
     const silent = `${sparse}:Dlazy=0:gossipFactor=0`;
@@ -149,13 +155,16 @@ describe("gossipsub", () => {
 
   test("builds new meshes and publishes the overdue words after all robots restart", () => {
     const powerCut = { kind: "power-cut", everyMs: 2000, downMs: 2000, untilMs: 5000 } as const;
-    const { sent, delivered } = run({ protocol, warmUpMs: 3000 }, powerCut);
+    // Announcements would hide it if a word were published to nobody.
+    const silent = "gossipsub:Dlazy=0:gossipFactor=0";
+    const { sent, carrying } = run({ protocol: silent, warmUpMs: 3000 }, powerCut);
     expect(sent.filter(({ name }) => name === "dial").length).toBeGreaterThanOrEqual(400);
-    expect(delivered).toBe(1);
+    for (let word = 0; word < 20; word++) expect(carrying(word)).not.toEqual([]);
+    expect(new Set(carrying(19).map(({ to }) => to)).size).toBeGreaterThanOrEqual(39);
   });
 
   test.for<Rule>([
-    { kind: "deaf", robots: ["r2"], untilMs: 4000 },
+    { kind: "partition", groups: [["r2"]], untilMs: 4000 },
     { kind: "deaf", robots: ["r2"], afterMs: 4000, untilMs: 18_000 },
     { kind: "crash", robots: ["r2"], everyMs: 4000, downMs: 100, untilMs: 18_000 },
     { kind: "clock-skew", robots: ["r2"], skewMs: -3_600_000 },
@@ -186,11 +195,13 @@ describe("gossipsub", () => {
 
 describe.for(["plumtree", "gossipsub"])("%s", (protocol) => {
   test("splits the replies to a request for several words of 64 KiB", () => {
-    const settings = { protocol, sources: "r1", words: 6, publishEveryMs: 20, chunkBytes: 65_536 };
-    // Plumtree's first word has to build the tree before the others are lost.
-    const deaf = { kind: "loss", rate: 1, carrying: "update", to: ["r2"] } as const;
-    const { delivered, carrying } = run(settings, { ...deaf, afterMs: 5050, untilMs: 5300 });
-    expect(carrying(5).findLast(({ to }) => to === 2)!.atMs).toBeGreaterThan(5300);
+    const stream = { sources: "r1", words: 12, publishEveryMs: 100, chunkBytes: 65_536 };
+    // The first word builds Plumtree's tree. With few ticks, one message announces several others.
+    const { delivered, carrying } = run(
+      { protocol, ...stream, topology: "complete", gossipMs: 500 },
+      { kind: "loss", rate: 1, carrying: "update", to: ["r2"], afterMs: 5050, untilMs: 6200 },
+    );
+    expect(carrying(11).findLast(({ to }) => to === 2)!.atMs).toBeGreaterThan(6200);
     expect(delivered).toBe(1);
   });
 
