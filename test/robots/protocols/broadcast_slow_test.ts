@@ -196,9 +196,9 @@ describe("gossipsub", () => {
 describe.for(["plumtree", "gossipsub"])("%s", (protocol) => {
   test("splits the replies to a request for several words of 64 KiB", () => {
     const stream = { sources: "r1", words: 12, publishEveryMs: 100, chunkBytes: 65_536 };
-    // The first word builds Plumtree's tree. With few ticks, one message announces several others.
+    // The first word builds Plumtree's tree. With common ticks, one message announces several.
     const { delivered, carrying } = run(
-      { protocol, ...stream, topology: "complete", gossipMs: 500 },
+      { protocol, ...stream, topology: "complete", gossipMs: 500, synchronous: true },
       { kind: "loss", rate: 1, carrying: "update", to: ["r2"], afterMs: 5050, untilMs: 6200 },
     );
     expect(carrying(11).findLast(({ to }) => to === 2)!.atMs).toBeGreaterThan(6200);
