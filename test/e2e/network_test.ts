@@ -18,26 +18,27 @@ function directoryWith(matrix = "from,a,b\na,1,150\nb,5,1\n"): string {
 test("a real stream has the network's latency, and is marked if it exceeds the bandwidth", async () => {
   const cwd = directoryWith();
   const run = freshRun();
+  // The stream lasts for seconds, so that it exceeds the bandwidth even if its publisher stalls.
   const settings =
-    "--robots 2 --protocol flood --sources r1 --words 1200 --chunk-bytes 1000 --publish-every 1ms " +
-    "--warm-up 0 --cool-down 1s --latency regions.csv --bandwidth 80kbit --json";
+    "--robots 2 --protocol flood --sources r1 --words 400 --chunk-bytes 65536 --publish-every 10ms " +
+    "--warm-up 0 --cool-down 2s --latency regions.csv --bandwidth 1Mbit --json";
   const { code, stdout, stderr } = await hearsay(
     ["run", ...settings.split(" "), ...onSharedRedis(run, cwd)],
     { cwd },
   );
   expect(code, stderr).toBe(0);
   const { network, faults, uploads, deliveries } = JSON.parse(stdout) as RunResult;
-  expect(network).toBe("latency 1 to 150 ms in 2 regions, 80 kbit/s upload per robot");
+  expect(network).toBe("latency 1 to 150 ms in 2 regions, 1 Mbit/s upload per robot");
   expect(faults).toEqual([]);
   expect(uploads!.saturated).toBe(1);
   expect(uploads!.dropped).toBeGreaterThan(0);
   expect(uploads!.backlog).toBeGreaterThan(0);
-  // A word takes over 100 ms to transmit, and 150 ms to travel. A busy machine can only be slower.
-  expect(deliveries!.count).toBeLessThanOrEqual((2200 - 150) / 100);
+  // A word takes over 500 ms to transmit, and 150 ms to travel. A busy machine can only be slower.
+  expect(deliveries!.count).toBeLessThanOrEqual((6000 - 150) / 500);
   expect(stderr).toContain("warning: the bandwidth was exceeded");
   const page = readFileSync(join(cwd, run, "report.html"), "utf8");
   expect(page).toContain("Warning: the bandwidth was exceeded");
-  expect(page).toMatch(/ sim --[^<]*--latency regions.csv --bandwidth 80kbit/);
+  expect(page).toMatch(/ sim --[^<]*--latency regions.csv --bandwidth 1Mbit/);
 });
 
 test.for<[options: string, summary: string]>([
