@@ -203,12 +203,12 @@ export function describeDeliveries(
 }
 
 /** Formats the delivered fraction so that only all deliveries are `100%`. */
-export function formatDelivered(fraction: number): string {
+function formatDelivered(fraction: number): string {
   return `${fraction > 0.9999 ? Math.floor(1e7 * fraction) / 1e5 : Number((100 * fraction).toPrecision(4))}%`;
 }
 
 /** Formats a percentile of the latency, which is null if too many deliveries are missing. */
-export function formatLatency(latencyMs: number | null): string {
+function formatLatency(latencyMs: number | null): string {
   return latencyMs === null ? "not reached" : formatDuration(latencyMs);
 }
 

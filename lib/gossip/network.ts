@@ -30,7 +30,7 @@ export const UPLOAD_BYTES_MAX: number = 16 * 1024 * 1024;
  * A run may end while some message is being transmitted. Only one that needs longer than this to
  * leave its sender counts as a backlog.
  */
-export const BACKLOG_MS_MIN = 1000;
+const BACKLOG_MS_MIN = 1000;
 
 /** The reasons for which a message never leaves its sender. */
 export const UPLOAD_FULL = "the upload queue was full";
@@ -166,7 +166,7 @@ export class UploadQueues<Message> {
 }
 
 /** Returns the time that an upload needs for a number of bytes, which is 0 without a limit. */
-export function transmissionMs(bytes: number, mbitPerSec = Infinity): number {
+function transmissionMs(bytes: number, mbitPerSec = Infinity): number {
   return (8 * bytes) / (1000 * mbitPerSec);
 }
 

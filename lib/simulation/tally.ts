@@ -389,8 +389,8 @@ function sumsOf(measurements: GossipMeasurements): MeasurementSums {
 
 function deliverySumsOf(deliveries: DeliveryMeasurements): MeasurementSums {
   const { survivors, expected, count, duplicates, bytes, coverageMs, totals } = deliveries;
-  const figures = Object.entries({ ...coverageMs, duplicates, bytes }).flatMap(([name, value]) =>
-    typeof value === "number" ? [[name, value] as const] : [],
+  const figures = [...Object.entries(coverageMs), ...Object.entries({ duplicates, bytes })].flatMap(
+    ([name, value]) => (typeof value === "number" ? [[name, value] as const] : []),
   );
   return {
     counts: { survivors, expected, count },

@@ -24,7 +24,7 @@ const TARGET_DELAY_MS = 200;
 const WINDOW_BYTES_MIN = 4 * 1024;
 
 /** First window per robot. Ten of them pass a link of 1 Mbit/s in less than two seconds. */
-export const WINDOW_BYTES_INITIAL = 20 * 1024;
+const WINDOW_BYTES_INITIAL = 20 * 1024;
 
 /** Largest window per robot. It sustains full updates in every round at a round trip of 500 ms. */
 const WINDOW_BYTES_MAX = 1024 * 1024;

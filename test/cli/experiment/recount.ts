@@ -110,7 +110,6 @@ export function recountStream(
   }
   const sorted = Float64Array.from(latenciesMs.values()).sort();
   const count = sorted.filter(Number.isFinite).length;
-  const round = (value: number) => Math.round(1000 * value) / 1000;
   const percentile = (percent: number) => {
     const latencyMs = sorted.find((_, i) => 100 * (i + 1) >= percent * sorted.length)!;
     return latencyMs === Infinity ? "Inf" : round(latencyMs);
@@ -130,6 +129,10 @@ export function recountStream(
 export function publishersOf(trace: string): Set<string> {
   const publications = readSurvivors(trace, 0).all.filter(({ kind }) => kind === "published");
   return new Set(publications.map(({ robot, word }) => `${robot} ${word}`));
+}
+
+function round(value: number): number {
+  return Math.round(1000 * value) / 1000;
 }
 
 function readSurvivors(trace: string, robots: number) {

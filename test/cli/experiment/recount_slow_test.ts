@@ -63,14 +63,16 @@ test.each([
   "--crash 0.3 --crash-at 0,3500ms --copies 1,2",
   "--loss 0.2 --kill-every 200ms --crash 0.2 --latency 20ms..80ms --chunk-bytes 30000",
 ])("the rows of streams match their traces with %s", async (options) => {
-  await compareStreams(16, `${options} --seeds ${runs(1, 20)}`);
+  expect(await compareStreams(16, `${options} --seeds ${runs(1, 20)}`)).toEqual(["measured"]);
 });
 
 test("the rows of a stream to 1,000 robots match their traces", LONG, async () => {
-  await compareStreams(1000, "--loss 0.1 --kill-every 20ms --crash 0.1 --seeds 1");
+  const faults = "--loss 0.1 --kill-every 20ms --crash 0.1";
+  expect(await compareStreams(1000, `${faults} --seeds 1`)).toEqual(["measured"]);
 });
 
-async function compareStreams(robots: number, options: string): Promise<void> {
+/** Checks each row of an experiment with all protocols in a stream, and returns the distinct statuses. */
+async function compareStreams(robots: number, options: string): Promise<string[]> {
   const stream = { robots, words: 7, everyMs: 150, warmUpMs: 3000, coolDownMs: 900 };
   const { rows } = await experiment(
     `--protocol anti-entropy,rumor,flood,plumtree,gossipsub --robots ${robots} --topology random-regular:degree=6 --words 7 --publish-every 150ms --warm-up 3s --cool-down 900ms ${options} --jobs 1`,
@@ -85,6 +87,7 @@ async function compareStreams(robots: number, options: string): Promise<void> {
       measuredCells(recountStream(stdout, stream, publishers)),
     );
   }
+  return [...new Set(rows.map((row) => row["status"]!))];
 }
 
 /** Checks each row of an experiment with all protocols on a ring with chords, and returns the statuses. */

@@ -112,7 +112,7 @@ describe("a stream", () => {
       }`,
     );
     const sent = stepsOf(run({ protocol, sources: "r1" }), "sent");
-    expect(sent).toMatchObject(Array(4).fill({ name: "publish" }));
+    expect(sent.map((step) => "name" in step && step.name)).toEqual(Array(4).fill("publish"));
     expect(new Set(sent.map((step) => "data" in step && step.data)).size).toBe(4);
   });
 
