@@ -135,8 +135,7 @@ export class RunTimeline {
     run: Pick<MeasuredRun, "startedAtMs" | "gossipMs"> & { readonly endedAtMs: number },
     hasExited: (slot: string, generation: number) => boolean,
   ): StreamResult {
-    const unknown = (deliveriesNote: string) => ({ deliveries: null, deliveriesNote });
-    if (this.#hasGap) return unknown("events were dropped before they could be counted");
+    if (this.#hasGap) return unknownDeliveries("events were dropped before they could be counted");
     const silent = new Set<string>();
     const killed = new Set<string>();
     for (const [slot, generations] of this.#slots) {
@@ -148,7 +147,9 @@ export class RunTimeline {
       }
     }
     if (silent.size > 0)
-      return unknown(`${formatList(sortNames(silent))} did not report the end of the run`);
+      return unknownDeliveries(
+        `${formatList(sortNames(silent))} did not report the end of the run`,
+      );
     // The robots stop at the end, so a later sample has only been rounded up or dated inexactly.
     const samples = this.samples(hasExited).map((sample) => {
       const copy = new TimelineSample(Math.min(sample.atMs, run.endedAtMs));
@@ -221,6 +222,10 @@ export class RunTimeline {
     this.#slots.set(robot, generations.set(generation ?? 0, process));
     return process;
   }
+}
+
+function unknownDeliveries(deliveriesNote: string): StreamResult {
+  return { deliveries: null, deliveriesNote };
 }
 
 function sortNames(names: Iterable<string>): string[] {

@@ -46,6 +46,13 @@ async function runWithFault(options: string, ...rules: Rule[]): Promise<RunResul
   return run!.result;
 }
 
+/** Returns the latencies of a stream with six deliveries in ascending order, in tenths of a second. */
+function latenciesOf({ deliveries }: RunResult): number[] {
+  return [1, 2, 3, 4, 5, 6].map((rank) =>
+    Math.round(deliveries!.coverageMs[Math.floor((100 * rank) / 6) - 1]! / 100),
+  );
+}
+
 describe("the default timeout", REQUIRES_SIM_REDIS, () => {
   const options = "--robots 2 --gossip-interval 500ms";
   const partition = { kind: "partition", groups: [["r1"]] } as const;
@@ -141,11 +148,6 @@ describe("a stream of words", REQUIRES_SIM_REDIS, () => {
   // r1 publishes at 2, 4 and 6 s. Each word takes 500 ms to r2, and another 500 ms to r3.
   const options =
     "--robots 3 --topology line --sources r1 --protocol flood --words 3 --latency 500ms --gossip-interval 1s --publish-every 2s --warm-up 2s";
-  /** Returns the six latencies in ascending order, in tenths of a second. */
-  const latenciesOf = ({ deliveries }: RunResult): number[] =>
-    [1, 2, 3, 4, 5, 6].map((rank) =>
-      Math.round(deliveries!.coverageMs[Math.floor((100 * rank) / 6) - 1]! / 100),
-    );
   // The coordinator injects this fault on its next tick, and the robot is back at 4.8 s.
   const cut = { robots: ["r1"], afterMs: 3000, everyMs: 10, untilMs: 3010, downMs: 1700 };
   // The seed starts this pause at 2.8 s.
