@@ -107,10 +107,10 @@ test("flooding on two hosts whose clocks differ by an hour has exact counts", as
 
   expect(stdout).toContain("10 words, one every 100 ms after a warm-up of 500 ms");
   expect(stdout).toMatch(
-    /delivered +100%: 30 of 30\n +latency +median .*\n +cost +2.00 duplicates/,
+    /delivered +100% \(30 of 30\)\n +latency +median .*\n +cost +2.00 duplicates/,
   );
   const status = await output("status", run);
-  expect(status).toMatch(/delivered +100%: 30 of 30\n/);
+  expect(status).toMatch(/delivered +100% \(30 of 30\)\n/);
   const log = (await (await openStore(run)).redis.lrange(`hearsay:{${run}}:log`, 0, -1)).join("\n");
   expect(log.match(/published 1 word/g)).toHaveLength(10);
   const page = await open(pathToFileURL(join(dir, run, "report.html")).href);
