@@ -167,34 +167,36 @@ function checkStream(
   mode: RunMode,
   { protocol, stream, faults }: Pick<RunOptions, "protocol" | "faults"> & { stream: WordStream },
 ): void {
-  const refuseIf = (subject: string | false | undefined, reason: string): void => {
-    if (subject) throw new UserError(`cannot use ${subject} with --publish-every: ${reason}`, 2);
-  };
   const noWinner = "a stream of words has no winner";
-  refuseIf(findGivenFlag(given, ["quietMs", "waitForAll"]), noWinner);
+  refuseInStream(findGivenFlag(given, ["quietMs", "waitForAll"]), noWinner);
   const claimRule = faults.rules.find(isClaimRule);
-  refuseIf(claimRule && `the fault ${claimRule.kind}`, noWinner);
-  refuseIf(
+  refuseInStream(claimRule && `the fault ${claimRule.kind}`, noWinner);
+  refuseInStream(
     mode === "simulated" && findGivenFlag(given, ["timeoutMs"]),
     "--cool-down sets the end of the run",
   );
-  refuseIf(
+  refuseInStream(
     !protocol.promisesConvergence && findGivenFlag(given, ["deadlineMs"]),
     `the protocol ${protocol.name} promises no convergence`,
   );
   const { words = SETTINGS.words.default, faultMs = 0 } = given;
   const endMs = streamEndMs(stream, words);
   const length = `the run ends at ${formatDuration(endMs)}`;
-  refuseIf(
+  refuseInStream(
     mode === "real" && endMs > DAY_MS && pluralize(words, "word"),
     `${length}, after more than a day`,
   );
   const changeMs = Math.max(lastFaultStartMs(faults), faultMs);
-  refuseIf(
+  refuseInStream(
     changeMs >= endMs &&
       `a fault that ${changeMs === faultMs ? "ends" : "starts"} at ${formatDuration(changeMs)}`,
     `${length}; raise --words or --cool-down`,
   );
+}
+
+/** @throws UserError (exit code 2) if there is a `subject`, which cannot be used in a stream. */
+function refuseInStream(subject: string | false | undefined, reason: string): void {
+  if (subject) throw new UserError(`cannot use ${subject} with --publish-every: ${reason}`, 2);
 }
 
 /** Returns the flag of the first of `names` that the user has given. */

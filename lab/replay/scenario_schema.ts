@@ -151,7 +151,7 @@ export const robotScenario = z
     },
     "an object",
   )
-  .refine(({ stream, protocol }) => !(stream && protocol.isObserved), {
+  .refine((scenario) => !(scenario.stream && scenario.protocol.isObserved), {
     path: ["stream"],
     error: "absent if the protocol has an observer",
   })

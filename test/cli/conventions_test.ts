@@ -138,7 +138,9 @@ test("a duration needs a unit, except in Maelstrom's options", () => {
     const where = `${path} ${flag}`;
     const isDuration = placeholderOf(option) === "<duration>";
     expect(
-      /-(interval|period|every|at)$|(timeout|deadline|delay|wait|duration)$/.test(flag),
+      /-(interval|period|every|at)$|warm-up|cool-down|(timeout|deadline|delay|wait|duration)$/.test(
+        flag,
+      ),
       where,
     ).toBe(isDuration && flag !== "--time-limit" && flag !== "--latency");
     if (!isDuration) continue;

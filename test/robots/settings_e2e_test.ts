@@ -46,15 +46,30 @@ const SAMPLES: Partial<Record<SettingName, [Value, Value]>> = {
   sources: ["r1-r4", "4"],
   latency: ["regions.csv", "2ms..4ms"],
   mbitPerSec: [20, 0.5],
+  warmUpMs: [200, 300],
+  coolDownMs: [500, 600],
   quietMs: [50, 60],
   killEveryMs: [500_000, 600_000],
   timeoutMs: [200_000, 300_000],
   deadlineMs: [20_000, 30_000],
 };
 
+const NOT_IN_A_STREAM: SettingName[] = [
+  "secret",
+  "secretFile",
+  "quietMs",
+  "waitForAll",
+  "timeoutMs",
+  "deadlineMs",
+  "copies",
+];
+
 /** Settings whose samples exclude each other, in addition to the table's `conflicts`. */
 const CONFLICTS: Partial<Record<SettingName, SettingName[]>> = {
   exchange: ["protocol"],
+  publishEveryMs: NOT_IN_A_STREAM,
+  warmUpMs: NOT_IN_A_STREAM,
+  coolDownMs: NOT_IN_A_STREAM,
   robotsPerProcess: ["protocol", "topology"],
 };
 
@@ -162,7 +177,8 @@ describe.for(coveringSets("real").map((set, index) => ({ set, index })))(
       );
       const { code, stderr } = await hearsay(
         ["run", ...(usesVariables ? [] : settingArguments(values)), ...onSharedRedis(run, cwd)],
-        { cwd, env: usesVariables ? Object.fromEntries(variables) : {} },
+        // The test's own timeout would count as a setting in a set that has none.
+        { cwd, env: { HEARSAY_TIMEOUT: "", ...(usesVariables && Object.fromEntries(variables)) } },
       );
       expect(code, stderr).toBe(0);
       expect(stderr).not.toContain("unknown variable");

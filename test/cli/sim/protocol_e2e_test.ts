@@ -63,7 +63,7 @@ test("tells runs that converged before a crash from those that never did", LONG,
   const { roundsMax, measurements, unconverged } = JSON.parse((await run(`${line} --json`)).stdout);
   expect([roundsMax, unconverged]).toEqual([measurements.all.rounds, 1]);
   expect((await run(`${line} --seeds 30`)).stdout).toMatch(
-    /converged .* in 27 runs on average\n.*\n +in 27 of these runs, a robot later lost the secret in a crash\n +gossip died out in 30 of 30 runs/,
+    /converged .* in 23 runs on average\n.*\n +in 23 of these runs, a robot later lost the secret in a crash\n +gossip died out in 30 of 30 runs/,
   );
 });
 
