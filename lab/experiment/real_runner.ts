@@ -224,6 +224,8 @@ export class RealRunner implements ExperimentRunner {
       tally.violations > 0
     )
       return failedRow([...problems, ...warnings].join("; "));
+    if (result.deliveries === null)
+      return failedRow(`the deliveries are unknown, because ${result.deliveriesNote}`);
     if (robotsAbsentAtStart > 0)
       return failedRow(
         `gossip started without ${pluralize(robotsAbsentAtStart, "robot")}, which no host had loaded`,
@@ -236,6 +238,7 @@ export class RealRunner implements ExperimentRunner {
       notes: [
         ...(ending.kind === "timed-out" ? [ending.reason] : []),
         ...(result.restarts > 0 ? [RESTART_NOTE] : []),
+        ...(result.deliveriesNote ? [result.deliveriesNote] : []),
         ...warnings,
       ],
     };

@@ -171,3 +171,18 @@ test("real robots on a grid need about as many rounds as simulated ones", LONG, 
     mean(readCsv(cwd).rows.flatMap((row) => (row["mode"] === mode ? Number(row["rounds"]) : [])));
   expect(Math.abs(roundsOf("real") / roundsOf("simulated") - 1)).toBeLessThan(0.2);
 });
+
+test("a real stream has the counts of a simulated one, and no less than its latency", async () => {
+  const cwd = tempDirectory();
+  const stream = "--words 3 --publish-every 100ms --warm-up 1s --cool-down 4s --latency 200ms";
+  const [real] = await realRows(
+    `--protocol flood --robots 3 --topology line --sources r1 ${stream} --seeds 1`,
+    cwd,
+  );
+  const [simulated] = readCsv(cwd).rows;
+  for (const row of [simulated, real])
+    expect(row).toMatchObject({ status: "measured", delivered: "1", duplicates_per_delivery: "0" });
+  expect(simulated).toMatchObject({ p50_latency_ms: "200", p99_latency_ms: "400" });
+  expect(real!["bytes_per_delivery"]).toBe(simulated!["bytes_per_delivery"]);
+  expect(Number(real!["p99_latency_ms"])).toBeGreaterThan(380);
+});

@@ -156,7 +156,7 @@ test.each<[Partial<RunConfig>, FaultPlan, string]>([
   [
     { secret: { wordCount: 25, bytes: 99_000, sha256: "" } },
     { rules: [CUT, LOSS] },
-    "flow control",
+    "Flow control",
   ],
 ])("the sim command for %j and %j runs as pasted", async (settings, plan, caveat) => {
   const config = { ...RUN_CONFIG, robots: 6, idleTimeoutMs: 60_000, ...settings };

@@ -87,26 +87,12 @@ test("flooding many words through a hub loses no message", LONG, async () => {
   expect(result).toMatchObject({ robotsComplete: 2000, messages: { lost: 0, rejected: 0 } });
 });
 
-test("a secret that needs flow control is refused", LONG, async () => {
+test("a secret that does not fit in one message is flooded in several", LONG, async () => {
   const { run } = await setUp();
-  expect(await run("--protocol flood --words 100000").finished).toMatchObject({
-    code: 2,
-    stderr: expect.stringContaining("the limit without flow control"),
-  });
+  const secret = "--words 100 --chunk-bytes 1000 --sources 1";
+  const result = await finish(run(`--protocol flood --robots 2 ${secret} --wait-for-all`));
+  expect(result).toMatchObject({ robotsComplete: 2, payloadMessages: 2 });
 });
-
-test(
-  "the simulator accepts the report's command for a secret just below the limit",
-  LONG,
-  async () => {
-    // The words have 4.6 bytes on average. With 5, the secret would need flow control.
-    const { run, start, store } = await setUp({ "s.txt": "abcd abcd abcd abc abc ".repeat(220) });
-    await finish(run("--protocol flood --robots 2 --secret-file s.txt"));
-    const { command } = simCommandOf((await store.describe())!.config, { rules: [] });
-    const simulation = start(`${command.slice(command.indexOf(" sim "))} --json`);
-    expect(await finish(simulation)).toMatchObject({ words: 1100 });
-  },
-);
 
 test("the simulator accepts the report's command, and floods the same graph", LONG, async () => {
   const { run, start, store } = await setUp();
