@@ -8,7 +8,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-SECTIONS=(basics verdict supervision election redis_restart robots_only protocol observed page host_network scale cluster two_machines simulation)
+SECTIONS=(basics verdict supervision election redis_restart robots_only protocol observed stream page host_network scale cluster two_machines simulation)
 # Contains every character that is special in a URL, a shell or a Compose file.
 PASSWORD=$'Zx9%41k @:/#?"\'$HOME\\'
 
@@ -304,6 +304,15 @@ observed() {
   grep -q "starting attempt 2" "$log" || fail "the new attempt was not reported"
   [ "$(redis hget 'hearsay:{demo}:run' state)" = measured ] || fail "the state is not measured"
   [ "$(redis exists 'hearsay:{demo}:winner')" = 0 ] || fail "a robot has claimed the winner key"
+}
+
+stream() {
+  step "a stream crosses the regions of a mounted matrix"
+  export HEARSAY_PROTOCOL=flood HEARSAY_PUBLISH_EVERY=200ms HEARSAY_WORDS=5 HEARSAY_JSON=1
+  export HEARSAY_LATENCY_FILE=./docs/examples/regions.csv HEARSAY_BANDWIDTH=1Mbit
+  compose up --scale robot=3 --exit-code-from robot 2>&1 | tee "$log" || fail "the exit code is not 0"
+  grep -q '"expected":10,"count":10,' "$log" || fail "deliveries are missing"
+  grep -q 'in the first 3 of 4 regions, 1 Mbit/s' "$log" || fail "the network is wrong"
 }
 
 page() {
