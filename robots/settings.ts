@@ -167,7 +167,7 @@ export const SETTINGS = {
     range: [1, ROBOTS_MAX],
     default: 2,
     defaultText:
-      "2, or 1 in a stream, with fewer than three robots or one source; more if --sources needs them",
+      "1 in a stream; otherwise 2, or 1 with fewer than three robots or one source, and more if --sources needs them",
   },
   sources: {
     flag: "--sources",

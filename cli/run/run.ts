@@ -43,6 +43,7 @@ import { outlastOutage } from "../../robots/redis/errors.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
 import {
   DEFAULT_PROTOCOL,
+  describeShortWarmUp,
   explainNoWinner,
   formatProtocol,
   hasWinner,
@@ -314,15 +315,14 @@ async function discoverMachines({
   };
 }
 
-function announceFaults(
-  display: RunDisplay,
-  { faults, killEveryMs, robots }: RunOptions,
-  isDemonstration: boolean,
-): void {
+function announceFaults(display: RunDisplay, options: RunOptions, isDemonstration: boolean): void {
+  const { faults, killEveryMs, robots } = options;
   const list = describeFaults(faults, killEveryMs).join("; ") || "none";
   display.note(
     isDemonstration ? `demonstration faults: ${list} (--loss 0 turns them off)` : `faults: ${list}`,
   );
+  const shortWarmUp = describeShortWarmUp(options);
+  if (shortWarmUp !== undefined) display.note(`warning: ${shortWarmUp}`);
   // Unlike in a simulation, this is not an error, because more robots may join.
   const unknown = findUnknownRobot(robotsInPlan(faults), robots);
   if (unknown !== undefined)

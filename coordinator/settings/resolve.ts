@@ -257,8 +257,9 @@ function copiesOf(given: SettingValues, robots: number, words: number, plan: Fau
     given.crash ? `--crash ${given.crash}` : `the fault plan ${given.faults}`,
     () => new PermanentCrashes(plan, { robots, seed, sources }),
   );
-  const copiesMin = Math.ceil((count ?? 1) / words);
   const isStream = given.publishEveryMs !== undefined;
+  // In a stream, a second publisher would lower the latency, so a source may stay without a word.
+  const copiesMin = isStream ? 1 : Math.ceil((count ?? 1) / words);
   const usualCopies = isStream ? 1 : defaultCopies(survivors);
   const { copies = Math.max(Math.min(usualCopies, count ?? survivors), copiesMin) } = given;
   const pool = survivors < robots ? "survivors" : "robots";
@@ -266,7 +267,7 @@ function copiesOf(given: SettingValues, robots: number, words: number, plan: Fau
   checkAtMost("copies", copies, count ? "sources" : pool, count ?? survivors);
   if (isStream && copies === survivors)
     throw new UserError(
-      `cannot measure a stream in which each of the ${pool} publishes every word: nothing would be delivered; raise --robots or --words, or lower --copies`,
+      `cannot measure a stream in which each of the ${pool} publishes every word: nothing would be delivered; raise --robots, or lower --copies`,
       2,
     );
   // Names still restrict the seed's choice, but a count would have no effect.

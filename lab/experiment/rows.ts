@@ -34,6 +34,7 @@ import {
   type RowStatus,
 } from "../charts/summary.ts";
 import { type Combination, endsAtTarget } from "./combination.ts";
+import { describeShortWarmUp } from "../../robots/protocols/choice.ts";
 import type { SettingValues } from "../../robots/settings.ts";
 import type { RobotSeries } from "../simulator/series.ts";
 import { COST_NAMES } from "../../lib/gossip/measurements.ts";
@@ -136,8 +137,14 @@ function measuredRow(
   if (observation) return observedRow(observation, ending, notes);
   if (deliveries && ending.kind !== "measured")
     return failedRow(notes[0] ?? "the run did not reach its end");
-  if (deliveries)
-    return streamRow(deliveries, payloadMessages > 0 ? notes : [NO_WORD_SENT, ...notes]);
+  if (deliveries) {
+    const remarks = [
+      payloadMessages === 0 ? NO_WORD_SENT : undefined,
+      deliveries.undeliveredWords > 0 ? "some words reached nobody" : undefined,
+      describeShortWarmUp(combination.simulation.series.base),
+    ];
+    return streamRow(deliveries, [...remarks.filter((text) => text !== undefined), ...notes]);
+  }
   if (measurements === null) return failedRow("Redis dropped events before they were counted");
   const reading = measurements[TARGET_READINGS.get(targetCoverage)!];
   // A run may overshoot its target before it stops. Keeping that part would favor the fast runs.

@@ -311,7 +311,9 @@ function describeProblems(
       rows.every(({ values }) => values[measure] === undefined) &&
       `No run ended with a value for ${measure}.`,
     overloaded > 0 &&
-      `In ${pluralize(overloaded, "real run")}, the robots could not keep up with the gossip interval. For comparable rounds, raise --gossip-interval or add machines.`,
+      (subject.isStream
+        ? `In ${pluralize(overloaded, "real run")}, the latencies include long waits for the machine. Raise --latency and --publish-every, or add machines.`
+        : `In ${pluralize(overloaded, "real run")}, the robots could not keep up with the gossip interval. For comparable rounds, raise --gossip-interval or add machines.`),
     countCongested(rows) > 0 &&
       `In ${pluralize(countCongested(rows), "run")}, the robots exceeded their bandwidth: upload queues overflowed or did not keep up. The means include these runs.`,
     ...notes.slice(0, NOTES_MAX).map((group) => {

@@ -39,6 +39,8 @@ export interface DeliveryMeasurements {
   readonly count: number;
   /** `count` as a fraction of `expected`. */
   readonly delivered: number;
+  /** Number of words without any delivery, such as those whose publisher stayed down. */
+  readonly undeliveredWords: number;
   /** The median latency. A missing delivery is infinitely late, so this is null if half are missing. */
   readonly p50Ms: number | null;
   /** The 99th percentile of the latency, or null if more than 1% of the deliveries are missing. */
@@ -89,6 +91,8 @@ export class DeliveryTally {
   readonly #endMs: number;
   /** One row for each word, which keeps the entries in use together. A missing one is infinite. */
   readonly #latenciesMs: Float64Array;
+  /** Whether each word has had a delivery. */
+  readonly #isDelivered: Uint8Array;
   #count = 0;
   /** Words that a robot has learned although that was no delivery, as after a restart. */
   #repeats = 0;
@@ -98,6 +102,7 @@ export class DeliveryTally {
     this.#options = options;
     this.#endMs = streamEndMs(stream, wordCount);
     this.#latenciesMs = new Float64Array(wordCount * robots).fill(Infinity);
+    this.#isDelivered = new Uint8Array(wordCount);
     this.expected = wordCount * crashes.survivors;
     for (const [robot, words] of shares) {
       for (const word of words) this.#latenciesMs[word * robots + robot] = OWN_WORD;
@@ -121,6 +126,7 @@ export class DeliveryTally {
     if (atMs > this.#endMs || robot >= robots || !crashes.survives(robot)) return;
     const at = word * robots + robot;
     const earlierMs = this.#latenciesMs[at]!;
+    if (earlierMs !== OWN_WORD) this.#isDelivered[word] = 1;
     if (earlierMs === Infinity) this.#count += 1;
     else this.#repeats += 1;
     // The clocks of real robots agree only to about a millisecond.
@@ -143,6 +149,7 @@ export class DeliveryTally {
       expected,
       count,
       delivered: count === expected ? 1 : count / expected,
+      undeliveredWords: this.#isDelivered.filter((flag) => flag === 0).length,
       p50Ms: coverageMs[P50_INDEX] ?? null,
       p99Ms: coverageMs[P99_INDEX] ?? null,
       duplicates: count === 0 ? null : round((redundantWords + this.#repeats) / count),
@@ -190,10 +197,13 @@ export function describeDeliveries(
   deliveries: Omit<DeliveryMeasurements, "coverageMs" | "totals">,
 ): [label: string, text: string][] {
   const { expected, count, delivered, p50Ms, p99Ms, duplicates, bytes } = deliveries;
+  const { undeliveredWords } = deliveries;
+  const lost =
+    undeliveredWords > 0 ? `; ${pluralize(undeliveredWords, "word")} reached nobody` : "";
   const rows: [string, string][] = [
     [
       "delivered",
-      `${formatDelivered(delivered)} (${formatThousands(count)} of ${formatThousands(expected)})`,
+      `${formatDelivered(delivered)} (${formatThousands(count)} of ${formatThousands(expected)})${lost}`,
     ],
     ["latency", `median ${formatLatency(p50Ms)}, 99th percentile ${formatLatency(p99Ms)}`],
   ];
@@ -209,7 +219,8 @@ function formatDelivered(fraction: number): string {
 
 /** Formats a percentile of the latency, which is null if too many deliveries are missing. */
 function formatLatency(latencyMs: number | null): string {
-  return latencyMs === null ? "not reached" : formatDuration(latencyMs);
+  if (latencyMs === null) return "not reached";
+  return latencyMs < 10 ? `${Number(latencyMs.toPrecision(2))} ms` : formatDuration(latencyMs);
 }
 
 function round(value: number): number {

@@ -363,10 +363,13 @@ export const MESSAGES_PER_EXCHANGE = 3;
 /**
  * Says how real robots fell behind the interval while the secret spread. Returns `undefined` if they
  * ran their ticks, and their messages arrived in a small part of the interval.
+ *
+ * @param hopMs In a stream, the mean of `--latency`. A lag then matters in proportion to it as well.
  */
 export function describeOverload(
   { all, end }: Pick<GossipMeasurements, "all" | "end">,
   gossipMs: number,
+  hopMs = Infinity,
 ): string | undefined {
   const { rounds, missedRounds, lagMs } = all ?? end;
   const roundsDue = rounds + missedRounds;
@@ -376,7 +379,11 @@ export function describeOverload(
   const symptoms = [];
   if (missedRounds > lostRoundsMax)
     symptoms.push(`robots ran ${formatRounds(rounds)} of ${formatRounds(roundsDue)} rounds`);
-  if (lagRounds > lostRoundsMax || MESSAGES_PER_EXCHANGE * lagMs > gossipMs)
+  if (
+    lagRounds > lostRoundsMax ||
+    MESSAGES_PER_EXCHANGE * lagMs > gossipMs ||
+    lagMs > MISSED_FRACTION_MAX * hopMs
+  )
     symptoms.push(`messages were ${formatDuration(lagMs)} late on average`);
   return symptoms.join(", and ") || undefined;
 }

@@ -333,7 +333,8 @@ export function describeLatency(latency: Latency, robots: number): string {
 export function describeCongestion(counts: UploadCounts | undefined): string | undefined {
   const { dropped = 0, backlog = 0, saturated = 0 } = counts ?? {};
   const symptoms = [
-    saturated > 0 && `the stream outpaced ${pluralize(saturated, "upload")}`,
+    saturated > 0 &&
+      `${pluralize(saturated, "robot")} could not upload as fast as the stream required`,
     dropped > 0 && `full upload queues dropped ${pluralize(dropped, "message")}`,
     backlog > 0 && `the queues still held ${pluralize(backlog, "message")} at the end`,
   ].filter(Boolean);

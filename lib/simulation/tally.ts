@@ -43,7 +43,7 @@ export type MeanMeasurements = GossipMeasurements &
   Record<(typeof MOMENTS)[number], (Reading & { readonly runs: number }) | null>;
 
 /**
- * The deliveries of several runs. `expected` and `count` are sums, and the other figures are means. A
+ * The deliveries of several runs. `expected`, `count` and `undeliveredWords` are sums, and the other figures are means. A
  * figure that any run lacks is null, because leaving that run out would improve it.
  */
 export interface MeanDeliveries extends DeliveryMeasurements {
@@ -388,12 +388,13 @@ function sumsOf(measurements: GossipMeasurements): MeasurementSums {
 }
 
 function deliverySumsOf(deliveries: DeliveryMeasurements): MeasurementSums {
-  const { survivors, expected, count, duplicates, bytes, coverageMs, totals } = deliveries;
+  const { survivors, expected, count, undeliveredWords, duplicates, bytes, coverageMs, totals } =
+    deliveries;
   const figures = [...Object.entries(coverageMs), ...Object.entries({ duplicates, bytes })].flatMap(
     ([name, value]) => (typeof value === "number" ? [[name, value] as const] : []),
   );
   return {
-    counts: { survivors, expected, count },
+    counts: { survivors, expected, count, undeliveredWords },
     totals: readingSumsOf(totals),
     parts: mapValues(Object.fromEntries(figures), (value) => Math.round(value * READING_PARTS)),
     runsWith: mapValues(Object.fromEntries(figures), () => 1),
@@ -414,6 +415,7 @@ function meanDeliveriesOf({ counts, totals, parts, runsWith }: MeasurementSums):
     expected,
     count,
     delivered: count === expected ? 1 : count / expected,
+    undeliveredWords: counts!["undeliveredWords"]!,
     p50Ms: meanOf(P50_INDEX),
     p99Ms: meanOf(P99_INDEX),
     duplicates: meanOf("duplicates"),

@@ -7,7 +7,10 @@ import { scenarioOf } from "../../../lab/simulator/series.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import type { SimulationStep } from "../../../lab/simulator/step.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
+import { describeDeliveries } from "../../../lib/gossip/deliveries.ts";
+import { describeOverload } from "../../../lib/gossip/measurements.ts";
 import { Tally } from "../../../lib/simulation/tally.ts";
+import { describeShortWarmUp } from "../../../robots/protocols/choice.ts";
 import { compileProtocol } from "../../../robots/protocols/compile.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
@@ -62,6 +65,23 @@ describe("a stream", () => {
     expect(result).toMatchObject({ count: 16, duplicates: 3, outcome: { violations: [] } });
   });
 
+  test("counts the words of a publisher that stays down", () => {
+    const faults = planOf({ kind: "crash", robots: ["r1"], everyMs: 50, downMs: 60_000 });
+    const result = run({ protocol: "flood", sources: "r1-r2", faults });
+    expect(result).toMatchObject({ undeliveredWords: 2, count: 6 });
+    expect(describeDeliveries(result)[0]![1]).toBe("37.5% (6 of 16); 2 words reached nobody");
+  });
+
+  test("has one publisher for each word, however many sources there are", () => {
+    expect(stepsOf(run({ protocol: "flood", sources: "5" }), "published")).toHaveLength(4);
+  });
+
+  test("has a warning if it starts before gossipsub's robots have subscribed", () => {
+    const warningOf = (protocol: string) => describeShortWarmUp(run({ protocol }).scenario);
+    expect(warningOf("gossipsub")).toContain("raise --warm-up");
+    expect(["gossipsub:joinMs=200", "flood"].map(warningOf)).toEqual([undefined, undefined]);
+  });
+
   test("counts a restarted robot's first delivery only", () => {
     const result = run({ killEveryMs: 150, faultMs: 1500, coolDownMs: 4000 });
     expect(result).toMatchObject({ expected: 16, count: 16, delivered: 1 });
@@ -87,6 +107,12 @@ describe("a stream", () => {
       p99Ms: null,
       runsWith: { p50Ms: 2, p99Ms: 1 },
     });
+  });
+
+  test("is overloaded by a lag that matters to its latency, at any gossip interval", () => {
+    const readings = { all: null, end: { ...run({}).totals, missedRounds: 0, lagMs: 6 } };
+    expect(describeOverload(readings, 1000, 50)).toBe("messages were 6 ms late on average");
+    expect(describeOverload(readings, 1000, 100)).toBeUndefined();
   });
 
   test("gives the same measurements with and without the checkers", () => {

@@ -15,7 +15,7 @@ const SLIDERS = [
 ] as const;
 
 /** Faults applied to all links. Rates range from 0 to 1. */
-export type NetworkSettings = Readonly<Record<(typeof SLIDERS)[number][0], number>>;
+export type FaultSliderValues = Readonly<Record<(typeof SLIDERS)[number][0], number>>;
 
 /**
  * Request timeout. The server responds in milliseconds, but a browser queues requests while all its
@@ -50,7 +50,7 @@ export function showSlider(id: string, value: number, unit: string): void {
   find(`#${id}-shown`).textContent = `${value}${unit}`;
 }
 
-export function showNetwork(network: NetworkSettings): void {
+export function showNetwork(network: FaultSliderValues): void {
   for (const [name, unit, scale] of SLIDERS) {
     showSlider(name, Math.round(network[name] * scale), unit);
   }

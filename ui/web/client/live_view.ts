@@ -6,7 +6,7 @@
 import { pluralize, formatThousands } from "../../../lib/format.ts";
 import { find } from "./dom.ts";
 import { type MessageView, showMessages } from "./message_view.ts";
-import { bindFaultControls, type NetworkSettings, showNetwork } from "./fault_controls.ts";
+import { bindFaultControls, type FaultSliderValues, showNetwork } from "./fault_controls.ts";
 import { formatCountsByName } from "./messages.ts";
 import { RunPlayer } from "./player.ts";
 import { describeSetup, RunData, type RunBlock, type RunMetadata } from "./run.ts";
@@ -89,7 +89,7 @@ export function startLiveView(
       isFresh: boolean;
       isPaused: boolean;
       isWaiting: boolean;
-      network: NetworkSettings;
+      network: FaultSliderValues;
     };
     // Metadata that follows the outcome, or needs other markup, belongs to the next run. Reloading
     // resets every view.
