@@ -14,7 +14,14 @@ import { antiEntropy } from "../../support/protocols.ts";
 
 const ONE_WORD = "--words 1 --copies 1";
 
-const ROUND_MODEL = { ...DEFAULT_SCENARIO, robots: 1e6, words: 1, copies: 1, synchronous: true };
+const ROUND_MODEL = {
+  ...DEFAULT_SCENARIO,
+  robots: 1e6,
+  words: 1,
+  copies: 1,
+  synchronous: true,
+  latencyJitterMs: 0,
+};
 
 /** Returns the slope of the least-squares line. */
 function slopeOf(xs: readonly number[], ys: readonly number[]): number {
