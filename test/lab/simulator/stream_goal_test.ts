@@ -36,6 +36,10 @@ function fileWith(handlers: string, promisesConvergence = false): string {
   return path;
 }
 
+function warningOf(protocol: string): string | undefined {
+  return describeShortWarmUp(run({ protocol }).scenario);
+}
+
 function planOf(...rules: object[]): string {
   return JSON.stringify({ rules });
 }
@@ -77,7 +81,6 @@ describe("a stream", () => {
   });
 
   test("has a warning if it starts before gossipsub's robots have subscribed", () => {
-    const warningOf = (protocol: string) => describeShortWarmUp(run({ protocol }).scenario);
     expect(warningOf("gossipsub")).toContain("raise --warm-up");
     expect(["gossipsub:joinMs=200", "flood"].map(warningOf)).toEqual([undefined, undefined]);
   });
