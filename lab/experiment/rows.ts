@@ -49,7 +49,10 @@ export interface ExperimentRow {
   /** Number of robots that do not crash for good. Absent if the run failed. */
   readonly survivors?: number;
   readonly values: Partial<Record<MeasureName, number | undefined>>;
-  /** The times at which each percentage of the survivors first had the secret, or in a stream, a word. */
+  /**
+   * The times at which each percentage of the survivors first had the secret. In a stream, these are
+   * the percentiles of the latency.
+   */
   readonly coverageMs: readonly number[];
   /** The names that an observer has returned, with or without a value. */
   readonly names?: readonly string[];
@@ -140,7 +143,7 @@ function measuredRow(
   if (deliveries) {
     const remarks = [
       payloadMessages === 0 ? NO_WORD_SENT : undefined,
-      deliveries.undeliveredWords > 0 ? "some words reached nobody" : undefined,
+      deliveries.undeliveredWords > 0 ? "some words had no delivery" : undefined,
       describeShortWarmUp(combination.simulation.series.base),
     ];
     return streamRow(deliveries, [...remarks.filter((text) => text !== undefined), ...notes]);

@@ -253,7 +253,7 @@ function describeSettings(batches: readonly RunBatch[]): string[] {
   });
 }
 
-/** States the latency of an experiment without `--latency`, which only simulated robots have. */
+/** States the simulator's default latency if `--latency` is not given. Real robots have no default. */
 function describeDefaultLatency(batches: readonly RunBatch[]): string[] {
   const { base } = batches[0]!.combination.simulation.series;
   if (base.network?.latency !== undefined) return [];

@@ -49,7 +49,7 @@ export interface WorldState {
   readonly timeline: GossipTimeline;
   /** Returns the sample of the timeline that covers the current time. */
   sample(): TimelineSample;
-  /** Returns the messages of all robots so far. */
+  /** Counts the messages that all robots have sent so far. */
   counts(): SimulatedMessageCounts;
   /** Lets a robot publish the words that are due, unless it is down or paused. */
   publishDue(robot: number): void;

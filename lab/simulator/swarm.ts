@@ -196,7 +196,7 @@ export function topologyRounds(scenario: Omit<RobotScenario, "convergenceRoundsM
   });
 }
 
-/** Returns the further rounds to allow if each round's exchange must cross the given network. */
+/** Returns the rounds that `--latency` and `--bandwidth` add to the deadline for convergence. */
 export function networkRounds(scenario: Omit<RobotScenario, "convergenceRoundsMax">): number {
   const exchangeRounds = (MESSAGES_PER_EXCHANGE * networkHopMs(scenario)) / scenario.gossipMs;
   return Math.ceil(

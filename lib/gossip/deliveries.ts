@@ -199,7 +199,7 @@ export function describeDeliveries(
   const { expected, count, delivered, p50Ms, p99Ms, duplicates, bytes } = deliveries;
   const { undeliveredWords } = deliveries;
   const lost =
-    undeliveredWords > 0 ? `; ${pluralize(undeliveredWords, "word")} reached nobody` : "";
+    undeliveredWords > 0 ? `; ${pluralize(undeliveredWords, "word")} had no delivery` : "";
   const rows: [string, string][] = [
     [
       "delivered",

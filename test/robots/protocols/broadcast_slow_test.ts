@@ -155,7 +155,7 @@ describe("gossipsub", () => {
 
   test("builds new meshes and publishes the overdue words after all robots restart", () => {
     const powerCut = { kind: "power-cut", everyMs: 2000, downMs: 2000, untilMs: 5000 } as const;
-    // Announcements would hide it if a word were published to nobody.
+    // Announcements would repair a publication that has no recipient, and so hide that bug.
     const silent = "gossipsub:Dlazy=0:gossipFactor=0";
     const { sent, carrying } = run({ protocol: silent, warmUpMs: 3000 }, powerCut);
     expect(sent.filter(({ name }) => name === "dial").length).toBeGreaterThanOrEqual(400);
