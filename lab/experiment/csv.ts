@@ -6,9 +6,9 @@
  */
 import { durationArgument } from "../../lib/format.ts";
 import { CURVE_COLUMNS } from "../../lib/gossip/observation.ts";
-import { type ExperimentSummary, measureNames } from "../charts/summary.ts";
+import { type ExperimentSubject, type ExperimentSummary, measureNames } from "../charts/summary.ts";
 import { costPeriodOf } from "./combination.ts";
-import { isUnreached, type RowJournal, type RunBatch } from "./rows.ts";
+import { type ExperimentRow, isUnreached, type RowJournal, type RunBatch } from "./rows.ts";
 
 const UNLIMITED = { dropped: 0, backlog: 0, saturated: 0 };
 
@@ -40,26 +40,41 @@ export function csvText(
     "command",
   ];
   const records = batches.flatMap((batch) =>
-    journal
-      .rowsOf(batch)
-      .map(({ seed, repeatTimeoutMs, uploads = UNLIMITED, ...row }) => [
-        ...Object.values(batch.combination.cells),
-        ...ifSecret(summary.targetCoverage),
-        batch.mode,
-        seed,
-        row.status,
-        row.overload,
-        ...ifBandwidth(uploads.dropped, uploads.backlog, uploads.saturated),
-        ...ifObserved(row.missingReports),
-        row.survivors,
-        ...ifSecret(costPeriodOf(batch.combination)),
-        ...measures.map((name) => (isUnreached(row, name, summary) ? Infinity : row.values[name])),
-        row.notes.join("; "),
-        row.directory,
-        `${batch.command} --seed ${seed}${repeatTimeoutMs ? ` --timeout ${durationArgument(repeatTimeoutMs)}` : ""}`,
-      ]),
+    reportedRows(batch, journal, summary).map(({ seed, uploads = UNLIMITED, ...row }) => [
+      ...Object.values(batch.combination.cells),
+      ...ifSecret(summary.targetCoverage),
+      batch.mode,
+      seed,
+      row.status,
+      row.overload,
+      ...ifBandwidth(uploads.dropped, uploads.backlog, uploads.saturated),
+      ...ifObserved(row.missingReports),
+      row.survivors,
+      ...ifSecret(costPeriodOf(batch.combination)),
+      ...measures.map((name) => row.values[name]),
+      row.notes.join("; "),
+      row.directory,
+      row.command,
+    ]),
   );
   return [header, ...records].map(csvLine).join("");
+}
+
+/** Returns the rows of a batch with the values that the CSV file shows, and their commands. */
+export function reportedRows(
+  batch: RunBatch,
+  journal: RowJournal,
+  subject: ExperimentSubject,
+): (ExperimentRow & { readonly seed: number; readonly command: string })[] {
+  const measures = measureNames(subject);
+  return journal.rowsOf(batch).map(({ repeatTimeoutMs, ...row }) => {
+    const values = measures
+      .map((name) => [name, isUnreached(row, name, subject) ? Infinity : row.values[name]] as const)
+      .filter(([, value]) => value !== undefined);
+    const timeout = repeatTimeoutMs ? ` --timeout ${durationArgument(repeatTimeoutMs)}` : "";
+    const command = `${batch.command} --seed ${row.seed}${timeout}`;
+    return { ...row, values: Object.fromEntries(values), command };
+  });
 }
 
 /** Yields one line for each observed round, run by run, because all of them may not fit in memory. */

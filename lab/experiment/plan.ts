@@ -49,8 +49,8 @@ export type SettingLists = {
 
 export interface ExperimentOptions {
   readonly seeds: SeedRange;
-  /** Fraction of the robots that must have the secret for a run to converge. */
-  readonly coverage: number;
+  /** Fraction of the robots that must have the secret for a run to converge. @default 1 */
+  readonly coverage?: number | undefined;
   /** If present, each combination also runs on real robots. */
   readonly real?: RealPlacement | undefined;
 }
@@ -61,6 +61,9 @@ export interface ExperimentPlan {
   readonly combinations: readonly Combination[];
   readonly batches: readonly RunBatch[];
 }
+
+/** Enough for an interval of a few percent with most settings. */
+export const SEEDS_DEFAULT = 10;
 
 /** All rows are kept in memory, and take about 1 kB each. Their curves stay in the journal. */
 export const RUNS_MAX = 200_000;
@@ -105,6 +108,7 @@ export function planExperiment(given: SettingLists, options: ExperimentOptions):
     };
     return { levels, cells, settings, simulation };
   });
+  if (options.coverage !== undefined) checkCoverageApplies(combinations[0]!);
   const factors = axes.map(({ name, levels, numbers }) => ({
     name,
     levels,
@@ -135,7 +139,7 @@ interface Axis extends Required<Factor> {
 function checkList(
   key: string,
   values: readonly Value[],
-  { real, coverage }: ExperimentOptions,
+  { real, coverage = 1 }: ExperimentOptions,
 ): List {
   if (!Array.isArray(values) || values.length === 0)
     throw new UserError(`${key} needs a list with at least one value`, 2);
@@ -162,7 +166,10 @@ function checkList(
   return { ...setting, values };
 }
 
-function checkOptions(lists: readonly List[], { seeds, coverage, real }: ExperimentOptions): void {
+function checkOptions(
+  lists: readonly List[],
+  { seeds, coverage = 1, real }: ExperimentOptions,
+): void {
   const combinations = lists.reduce((total, { values }) => total * values.length, 1);
   const count = countSeeds(seeds);
   const problem = [
@@ -176,6 +183,16 @@ function checkOptions(lists: readonly List[], { seeds, coverage, real }: Experim
       `--real-seeds must not exceed --seeds, got ${real?.realSeeds} and ${count}`,
   ].find(Boolean);
   if (problem) throw new UserError(problem, 2);
+}
+
+/** @throws UserError (exit code 2) if the runs do not end at a target coverage. */
+function checkCoverageApplies({ simulation }: Combination): void {
+  const { base } = simulation.series;
+  if (hasWinner(base)) return;
+  const conflict = base.stream
+    ? "--publish-every: --cool-down sets the end of the run"
+    : `the protocol ${base.protocol.name}: its observer decides when a run ends`;
+  throw new UserError(`cannot use --coverage with ${conflict}`, 2);
 }
 
 /** Returns the size for generated graphs that are compared with an edge list, if there are any. */
@@ -243,7 +260,7 @@ function hasFaults(settings: SettingValues): boolean {
 }
 
 function batchesOf(combinations: readonly Combination[], options: ExperimentOptions): RunBatch[] {
-  const { seeds: range, coverage, real } = options;
+  const { seeds: range, coverage = 1, real } = options;
   const seeds = Array.from({ length: countSeeds(range) }, (_, i) => range.first + i);
   const keyOf = batchKeys(coverage);
   return combinations.flatMap((combination): RunBatch[] => {

@@ -270,19 +270,21 @@ export function batchKeys(
 }
 
 export class RowJournal {
-  readonly #path: string;
+  readonly #path: string | undefined;
   readonly #rows = new Map<string, ExperimentRow>();
   readonly #curves = new Map<string, LineSpan>();
 
   /**
    * Opens or creates a journal. Failed runs are not loaded, so they are tried again.
    *
+   * @param path The file. Without one, the rows are kept only in memory, and have no curves.
    * @param outputs The other files of the experiment.
    * @param again Whether to discard earlier rows, and to allow overwriting any of the files.
    * @throws UserError (exit code 2) if one of the files exists, but not from an experiment.
    */
-  constructor(path: string, outputs: readonly string[], again: boolean) {
+  constructor(path?: string, outputs: readonly string[] = [], again = false) {
     this.#path = path;
+    if (path === undefined) return;
     const lines = readLines(path);
     if (again || !existsSync(path) || lines.next().value?.text !== JOURNAL_HEADER) {
       const existing = [...outputs, path].find((file) => existsSync(file));
@@ -336,7 +338,7 @@ export class RowJournal {
   readCurve({ key }: RunBatch, seed: number): readonly ObservedRound[] {
     const id = `${key}:${seed}`;
     const span = this.#curves.get(id);
-    if (span === undefined) return [];
+    if (this.#path === undefined || span === undefined) return [];
     const text = readSpan(this.#path, span).toString();
     if (!text.startsWith(`{"id":"${id}"`))
       throw new UserError(`cannot read ${this.#path}: another program has changed it`);
@@ -346,6 +348,7 @@ export class RowJournal {
   /** @throws UserError if the journal cannot be written. */
   add({ key }: RunBatch, seed: number, row: ExperimentRow): void {
     const id = `${key}:${seed}`;
+    if (this.#path === undefined) return this.#remember(id, row);
     const line = Buffer.from(`${JSON.stringify({ id, ...row })}\n`);
     try {
       appendFileSync(this.#path, line);
@@ -356,9 +359,9 @@ export class RowJournal {
     }
   }
 
-  #remember(id: string, { curve, ...row }: ExperimentRow, span: LineSpan): void {
+  #remember(id: string, { curve, ...row }: ExperimentRow, span?: LineSpan): void {
     this.#rows.set(id, row);
-    if (curve) this.#curves.set(id, span);
+    if (curve && span) this.#curves.set(id, span);
   }
 }
 

@@ -60,12 +60,7 @@ export function summarize(
   const hasPermanentCrashes = batches.some(({ combination }) =>
     combination.simulation.series.base.plan.rules.some(({ kind }) => kind === "crash-stop"),
   );
-  const first = batches[0]!.combination;
-  const subject: ExperimentSubject & Pick<ExperimentSummary, "targetCoverage"> = isObserved(first)
-    ? { observedNames: journal.observedNames(batches) }
-    : isStream(first)
-      ? { isStream: true }
-      : { targetCoverage };
+  const subject = subjectOf(batches, journal, targetCoverage);
   const allRows = batches.flatMap((batch) => journal.rowsOf(batch));
   // If survivors are missed, the rounds describe only the lucky runs, or none at all.
   const missesSurvivors =
@@ -138,6 +133,17 @@ export function summarize(
     warnings: describeProblems(batches, allRows, measure, subject),
     theoryNotes: [...theoryNotes],
   };
+}
+
+/** Returns what the runs measure: an observer's numbers, a stream, or the spread of a secret. */
+export function subjectOf(
+  batches: readonly RunBatch[],
+  journal: RowJournal,
+  targetCoverage: number,
+): ExperimentSubject & Pick<ExperimentSummary, "targetCoverage"> {
+  const first = batches[0]!.combination;
+  if (isObserved(first)) return { observedNames: journal.observedNames(batches) };
+  return isStream(first) ? { isStream: true } : { targetCoverage };
 }
 
 /** Returns the highest percentile that has a mean in some batch, or else the delivered fraction. */

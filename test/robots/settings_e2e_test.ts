@@ -153,7 +153,6 @@ function batchOf(values: SettingValues, mode: RunMode) {
   );
   const options = {
     seeds: { first: 7, last: 7 },
-    coverage: 1,
     real: mode === "real" ? {} : undefined,
   };
   return planExperiment(Object.fromEntries(lists), options).batches.at(-1)!;

@@ -183,7 +183,7 @@ test("saves every round of long curves, draws few but the spike, and resumes fro
 test("keeps no curve in memory, and marks a round with missing reports", () => {
   const { batches, factors } = planExperiment(
     { protocol: ["push-sum"] },
-    { seeds: { first: 1, last: 1 }, coverage: 1 },
+    { seeds: { first: 1, last: 1 } },
   );
   const journal = new RowJournal(join(tempDirectory(), "out.jsonl"), [], false);
   const values = { error: 5 };
@@ -206,7 +206,7 @@ test("keeps no curve in memory, and marks a round with missing reports", () => {
 });
 
 test("reuses the simulated runs if real ones are added", () => {
-  const options = { seeds: { first: 1, last: 1 }, coverage: 1 };
+  const options = { seeds: { first: 1, last: 1 } };
   const [before, after] = [undefined, {}].map(
     (real) => planExperiment({ protocol: ["swim"] }, { ...options, real }).batches[0]!.key,
   );
