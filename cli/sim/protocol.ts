@@ -1,22 +1,18 @@
 /**
- * Reports the errors of a protocol, and connects a replay file with the protocol's file.
+ * Loads a protocol for a run on the main thread: a trace, a report or a replay.
  *
  * @module
  */
-import { dirname, isAbsolute, join, relative, sep } from "node:path";
+import { dirname, isAbsolute, join } from "node:path";
 import { PROTOCOL_ERROR } from "../../lib/simulation/exceptions.ts";
 import { loadSimulator } from "../../lab/sweep/load_simulator.ts";
 import { SimThread, type SimThreadOptions, WorkerExitError } from "../../lab/sweep/sim_thread.ts";
-import type { SweepResult } from "../../lab/sweep/sweep.ts";
+import { crashFailure, protocolFailure } from "../../lab/sweep/robot_target.ts";
 import type { SimulateAsync } from "../../lab/sweep/trial.ts";
 import type { RobotScenario } from "../../lab/simulator/scenario.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import {
-  BUILT_IN_PROTOCOLS,
-  isAntiEntropy,
-  type ProtocolChoice,
-} from "../../robots/protocols/choice.ts";
+import { BUILT_IN_PROTOCOLS, isAntiEntropy } from "../../robots/protocols/choice.ts";
 import {
   compileProtocol,
   loadProtocol,
@@ -25,17 +21,6 @@ import {
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
 import { ProtocolError } from "../../robots/protocols/runner.ts";
 import type { SimFlags } from "./request.ts";
-
-/** @throws UserError (exit code 2) if the protocol threw, hung or ran out of memory in a sweep. */
-export function checkProtocolResult(
-  { protocol }: RobotScenario,
-  { tally: { protocolError }, crash }: SweepResult,
-  repeatCommand: (seed: string) => string,
-): void {
-  if (protocolError) throw failure(protocolError.violation.what, repeatCommand(protocolError.seed));
-  if (crash && !isAntiEntropy(protocol))
-    throw crashFailure(protocol.name, crash.reason, repeatCommand(crash.seed));
-}
 
 /**
  * Returns a function that simulates on this thread, as traces and reports require. This thread could
@@ -56,7 +41,7 @@ export async function prepareLocalRun(
     const { outcome } = await thread.perform<"one">({ kind: "one", scenario });
     const [first] = outcome.violations;
     if (report !== undefined && first?.checker === PROTOCOL_ERROR)
-      throw failure(first.what, repeatCommand);
+      throw protocolFailure(first.what, repeatCommand);
   } catch (error) {
     if (!(error instanceof WorkerExitError)) throw error;
     throw crashFailure(scenario.protocol.name, error.message, repeatCommand);
@@ -69,31 +54,10 @@ export async function prepareLocalRun(
       return await simulate(each, { ...settings, protocolModule });
     } catch (error) {
       if (error instanceof ProtocolError)
-        error.message = failure(error.message, repeatCommand).message;
+        error.message = protocolFailure(error.message, repeatCommand).message;
       throw error;
     }
   };
-}
-
-/**
- * Prepares a scenario for a replay file. The protocol's path becomes relative to that file, and
- * parameters that have their default are omitted, so that editing a default affects the replay.
- */
-export function recordProtocol(
-  scenario: RobotScenario,
-  source: ProtocolSource | undefined,
-  replayPath: string,
-): RobotScenario {
-  const { protocol } = scenario;
-  if (source === undefined) return scenario;
-  const { parameters: defaults = {} } = compileProtocol(
-    source,
-  ).evaluate() as Partial<ProtocolChoice>;
-  const given = Object.entries(protocol.parameters).filter(
-    ([key, value]) => value !== defaults[key],
-  );
-  const name = relative(dirname(replayPath), source.name).replaceAll(sep, "/");
-  return { ...scenario, protocol: { ...protocol, name, parameters: Object.fromEntries(given) } };
 }
 
 /**
@@ -120,12 +84,4 @@ export function loadRecordedProtocol(
       2,
     );
   }
-}
-
-function failure(problem: string, repeatCommand: string): UserError {
-  return new UserError(`${problem}; repeat with: ${repeatCommand}`, 2);
-}
-
-function crashFailure(name: string, reason: string, repeatCommand: string): UserError {
-  return failure(`the protocol ${name} failed: ${reason}`, repeatCommand);
 }

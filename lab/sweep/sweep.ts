@@ -23,6 +23,9 @@ const STOP_TIMEOUT_MS = 2000;
 /** How often to report progress. */
 const PROGRESS_INTERVAL_MS = 100;
 
+/** Maximum number of worker threads that a user can ask for. A larger one is most likely a mistake. */
+export const JOBS_MAX = 1024;
+
 export interface SweepOptions extends SimThreadOptions {
   readonly series: Series;
   readonly seeds: SeedRange;
@@ -34,6 +37,8 @@ export interface SweepOptions extends SimThreadOptions {
   readonly durationMs?: number | undefined;
   /** Aborts the sweep. Results collected so far are returned. */
   readonly signal?: AbortSignal;
+  /** Whether `signal` also ends the runs in progress, whose results are then lost. @default false */
+  readonly abortsAtOnce?: boolean;
   /** Called every 100 ms with the current progress. */
   readonly onProgress?: (progress: SweepProgress) => void;
 }
@@ -83,6 +88,7 @@ class Sweep {
   #next: number;
   #crash: Pick<SweepResult, "died" | "crash"> | undefined;
   #stopping = false;
+  #stopTimer: NodeJS.Timeout | undefined;
 
   constructor(options: SweepOptions) {
     const { seeds, jobs, chunkSeedsMax = Infinity } = options;
@@ -117,6 +123,7 @@ class Sweep {
       }
     } finally {
       clearInterval(timer);
+      clearTimeout(this.#stopTimer);
       signal?.removeEventListener("abort", stop);
       await Promise.all(this.#threads.map((thread) => thread.terminate()));
     }
@@ -186,9 +193,10 @@ class Sweep {
     if (this.#stopping) return;
     this.#stopping = true;
     for (const thread of this.#threads) thread.stop();
-    setTimeout(() => {
+    const graceMs = this.#options.abortsAtOnce ? 0 : STOP_TIMEOUT_MS;
+    this.#stopTimer = setTimeout(() => {
       for (const thread of this.#threads) void thread.terminate();
-    }, STOP_TIMEOUT_MS).unref();
+    }, graceMs);
   }
 
   #elapsedMs(): number {

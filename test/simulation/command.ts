@@ -13,15 +13,9 @@ import { randomSeed, seedRangeOf, seedsOption } from "../../cli/shared/seed_flag
 import { commandLine } from "../../cli/shared/shared_options.ts";
 import { durationOption, integerInRange } from "../../cli/shared/values.ts";
 import { addSweepOptions } from "../../cli/sim/command.ts";
-import { describeIdleRules, type EvidenceCheck } from "../../cli/sim/inconclusive.ts";
+import { describeIdleRules, type EvidenceCheck } from "../../lab/sweep/inconclusive.ts";
 import { checkReplayOptions, replayRun, traceRun } from "../../cli/sim/replay.ts";
-import {
-  field,
-  replayLine,
-  summaryJson,
-  summaryLines,
-  violationText,
-} from "../../cli/sim/report.ts";
+import { field, replayLine, summaryJson, summaryLines } from "../../cli/sim/report.ts";
 import { checkRobotNames } from "../../lab/sweep/plan.ts";
 import {
   checkSweep,
@@ -29,7 +23,9 @@ import {
   type SweepFlags,
   type SweepRequest,
 } from "../../cli/sim/request.ts";
-import { runSweep, type SweepReport, type SweepTarget } from "../../cli/sim/run.ts";
+import type { SweepReport } from "../../lab/sweep/check.ts";
+import { violationText } from "../../lab/sweep/robot_target.ts";
+import { runSweep, type SweepTarget } from "../../cli/sim/run.ts";
 import { cutShortRemark } from "../../lib/simulation/shrinking.ts";
 import { replayTest, testTarget, traceTest } from "../../cli/sim/test_file.ts";
 import { type Scenario, VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";

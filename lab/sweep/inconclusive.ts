@@ -6,7 +6,7 @@
 import { type Scenario, VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
 import { Tally } from "../../lib/simulation/tally.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
-import type { RobotScenario } from "../../lab/simulator/scenario.ts";
+import type { RobotScenario } from "../simulator/scenario.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { pluralize, formatDuration } from "../../lib/format.ts";

@@ -1,0 +1,140 @@
+/**
+ * Checks a range of seeds, reduces the first failure to a minimal case, and saves it as a replay file.
+ *
+ * @module
+ */
+import { pluralize } from "../../lib/format.ts";
+import { DETERMINISTIC, NO_ESCAPE } from "../../lib/simulation/exceptions.ts";
+import { writeReplay } from "../../lib/simulation/replay_file.ts";
+import type { Scenario } from "../../lib/simulation/scenario.ts";
+import { countSeeds, type Series } from "../../lib/simulation/seeds.ts";
+import { shrink, type Shrinker, type ShrunkScenario } from "../../lib/simulation/shrink.ts";
+import { driveAsync } from "../../lib/simulation/shrinking.ts";
+import type { ProgressView } from "../../ui/terminal/progress.ts";
+import { type EvidenceCheck, whySweepIsInconclusive } from "./inconclusive.ts";
+import { SimThread, type SimThreadOptions, WorkerExitError } from "./sim_thread.ts";
+import { sweep, type SweepOptions, type SweepResult } from "./sweep.ts";
+
+const SHRINK_TIMEOUT_MS = 60_000;
+
+/** A simulator, and the way in which its runs are judged, shrunk and saved. */
+export interface CheckTarget<S> extends SimThreadOptions {
+  /** The settings from which the simulator's module derives each scenario. */
+  readonly series: Series;
+  /** Maximum number of seeds that a worker gets at a time. */
+  readonly chunkSeedsMax: number;
+  readonly checkEvidence: EvidenceCheck;
+  readonly shrinker: Shrinker<S>;
+  scenarioOf(seed: string): S;
+  /** Throws a `UserError` if the sweep has shown that its input is unusable. */
+  checkResult?(result: SweepResult): void;
+  /** Describes the size of a scenario, such as "3 robots, 1 rule". */
+  describeSize(scenario: S): string;
+  /** Returns the content of the replay file that will be written to `path`. */
+  replayText(failure: ShrunkScenario<S>, path: string): string;
+}
+
+interface SeedCheckOptions extends Pick<
+  SweepOptions,
+  "seeds" | "jobs" | "durationMs" | "abortsAtOnce"
+> {
+  readonly shrink: boolean;
+  /** Ends the check with the seeds that have finished, and the smallest failure found so far. */
+  readonly signal: AbortSignal;
+  readonly progress?: ProgressView;
+}
+
+/** The result of a sweep, with its first failure or the reason why it is inconclusive. */
+export interface CheckedSweep<S> extends SweepResult {
+  readonly shrunk: ShrunkScenario<S> | undefined;
+  readonly inconclusive: string | undefined;
+}
+
+/** A failure that was saved as a replay file. */
+export interface SavedFailure<S> extends ShrunkScenario<S> {
+  readonly path: string;
+}
+
+/** A checked sweep whose failure, if any, was saved. */
+export interface SweepReport<S> extends CheckedSweep<S> {
+  readonly failure: SavedFailure<S> | undefined;
+}
+
+/** Runs the seeds, and shrinks the first failure. @throws UserError from `target.checkResult`. */
+export async function checkSeeds<S extends Scenario>(
+  target: CheckTarget<S>,
+  options: SeedCheckOptions,
+): Promise<CheckedSweep<S>> {
+  const { seeds, durationMs, progress } = options;
+  const total = countSeeds(seeds);
+  const result = await sweep({
+    ...options,
+    ...target,
+    onProgress: ({ done, failures, elapsedMs }) => {
+      const note = failures > 0 ? { note: pluralize(failures, "failure") } : {};
+      progress?.show({ done, total, elapsedMs, durationMs, noun: "seed", ...note });
+    },
+  });
+  target.checkResult?.(result);
+  const [first] = result.tally.found;
+  const shrunk =
+    first === undefined || [DETERMINISTIC, NO_ESCAPE].includes(first.violation.checker)
+      ? undefined
+      : await shrinkFailure(target, target.scenarioOf(first.seed), options);
+  const inconclusive = whySweepIsInconclusive(target.checkEvidence, result.tally);
+  return { ...result, shrunk, inconclusive };
+}
+
+/** Writes a replay file. @throws UserError if that fails. */
+export async function saveFailure<S>(
+  target: CheckTarget<S>,
+  failure: ShrunkScenario<S>,
+  path: string,
+): Promise<SavedFailure<S>> {
+  await writeReplay(path, target.replayText(failure, path));
+  return { ...failure, path };
+}
+
+/** Returns `undefined` if the scenario does not fail again. */
+async function shrinkFailure<S extends Scenario>(
+  target: CheckTarget<S>,
+  failing: S,
+  options: SeedCheckOptions,
+): Promise<ShrunkScenario<S> | undefined> {
+  const { shrink: shouldShrink, signal, abortsAtOnce, progress } = options;
+  if (abortsAtOnce && signal.aborted) return undefined;
+  const startMs = performance.now();
+  const elapsedMs = (): number => performance.now() - startMs;
+  // A protocol's console output from thousands of candidates would bury the result.
+  const thread = new SimThread({ ...target, isMuted: target.protocolSource !== undefined });
+  const { shrinker } = target;
+  let best: ShrunkScenario<S> | undefined;
+  const search = shrink(shrinker, failing, {
+    attemptsMax: shouldShrink ? shrinker.attemptsMax : 0,
+    shouldStop: () => signal.aborted || elapsedMs() > SHRINK_TIMEOUT_MS,
+    onSmaller(smaller) {
+      best = smaller;
+      const note = `shrunk to ${target.describeSize(best.scenario)}`;
+      const done = best.attempts;
+      const total = shrinker.attemptsMax;
+      progress?.show({ done, total, elapsedMs: elapsedMs(), noun: "attempt", note });
+    },
+  });
+  const terminate = (): void => void thread.terminate();
+  if (abortsAtOnce) signal.addEventListener("abort", terminate);
+  try {
+    return await driveAsync(search, async (scenario) => {
+      const { outcome } = await thread.perform<"one">({ kind: "one", scenario });
+      return outcome;
+    });
+  } catch (error) {
+    // If a smaller scenario crashes the worker thread, stop shrinking and keep the smallest failure
+    // found so far.
+    if (!(error instanceof WorkerExitError)) throw error;
+    if (shouldShrink) best ??= await shrinkFailure(target, failing, { ...options, shrink: false });
+    return best && { ...best, isCutShort: true };
+  } finally {
+    signal.removeEventListener("abort", terminate);
+    await thread.terminate();
+  }
+}
