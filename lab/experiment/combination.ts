@@ -33,6 +33,9 @@ export interface Combination {
   readonly simulation: SimulationPlan;
 }
 
+/** The part of a combination that is needed to simulate it, and to derive its rows. */
+export type SimulatedCombination = Pick<Combination, "simulation">;
+
 /** Returns the settings of a combination's real runs, which must be comparable to simulated ones. */
 export function realSettings(combination: Combination): SettingValues {
   const { settings, simulation } = combination;
@@ -77,7 +80,7 @@ export function isStream({ simulation }: Combination): boolean {
 }
 
 /** Checks whether a run ends at its target coverage. Otherwise, it lasts until gossip stops, or has a set length. */
-export function endsAtTarget({ simulation }: Combination): boolean {
+export function endsAtTarget({ simulation }: SimulatedCombination): boolean {
   const { base } = simulation.series;
   return hasWinner(base) && base.protocol.promisesConvergence;
 }

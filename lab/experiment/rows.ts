@@ -4,19 +4,16 @@
  *
  * @module
  */
-import { createHash, hash } from "node:crypto";
+import { hash } from "node:crypto";
 import {
   appendFileSync,
   closeSync,
   existsSync,
-  globSync,
   openSync,
-  readFileSync,
   readSync,
   statSync,
   writeFileSync,
 } from "node:fs";
-import { join } from "node:path";
 import {
   describeMissingReports,
   type ObservedRound,
@@ -33,15 +30,13 @@ import {
   measureOf,
   type RowStatus,
 } from "../charts/summary.ts";
-import { type Combination, endsAtTarget } from "./combination.ts";
+import { readCodeHash } from "./code_hash.ts";
+import { type Combination, endsAtTarget, type SimulatedCombination } from "./combination.ts";
 import { describeShortWarmUp } from "../../robots/protocols/choice.ts";
 import type { SettingValues } from "../../robots/settings.ts";
 import type { RobotSeries } from "../simulator/series.ts";
 import { COST_NAMES } from "../../lib/gossip/measurements.ts";
 import type { UploadCounts } from "../../lib/gossip/network.ts";
-
-/** The directories whose code can change the values in a row. */
-export const HASHED_DIRECTORIES = ["coordinator", "lab", "lib", "proto", "robots"];
 
 /** The result of one run. */
 export interface ExperimentRow {
@@ -130,7 +125,7 @@ function measuredRow(
     payloadMessages,
   }: GossipResult,
   details: Pick<ExperimentRow, "coverageMs" | "notes"> & { readonly neverFired: readonly string[] },
-  combination: Combination,
+  combination: SimulatedCombination,
   targetCoverage: number,
 ): ExperimentRow {
   const notes = [
@@ -255,11 +250,7 @@ export function failedRow(reason: string): ExperimentRow {
 export function batchKeys(
   targetCoverage: number,
 ): (series: RobotSeries, settings: SettingValues, placement?: unknown) => string {
-  const cwd = join(import.meta.dirname, "../..");
-  const code = createHash("sha256");
-  const pattern = `{${HASHED_DIRECTORIES.join()}}/**/*.{js,ts}`;
-  for (const path of globSync(pattern, { cwd }).sort()) code.update(readFileSync(join(cwd, path)));
-  const common = [code.digest("hex"), targetCoverage];
+  const common = [readCodeHash(), targetCoverage];
   return (series, settings, placement) => {
     const sorted = Object.entries(settings)
       .filter(([, value]) => value !== undefined)

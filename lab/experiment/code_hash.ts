@@ -1,0 +1,27 @@
+/**
+ * Identifies the code that produces an experiment's rows. A clone, the package and the container
+ * image of one commit have the same hash on every operating system, so they can work together.
+ *
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { globSync, readFileSync } from "node:fs";
+import { join, sep } from "node:path";
+import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
+
+/** The directories whose code can change the values in a row. */
+export const HASHED_DIRECTORIES = ["coordinator", "lab", "lib", "proto", "robots"];
+
+/** The file in which the build stores the hash, because the package has no sources. */
+export const CODE_HASH_FILE = "sources.sha256";
+
+/** Returns the SHA-256 hash of the sources that are on disk now, in hexadecimal. */
+export function readCodeHash(): string {
+  const cwd = join(import.meta.dirname, "../..");
+  if (!RUNS_FROM_SOURCE) return readFileSync(join(cwd, CODE_HASH_FILE), "utf8");
+  const paths = globSync([`{${HASHED_DIRECTORIES.join()}}/**/*.ts`, "proto/gen/*.js"], { cwd });
+  const hash = createHash("sha256");
+  for (const path of paths.map((each) => each.replaceAll(sep, "/")).sort())
+    hash.update(readFileSync(join(cwd, path), "utf8").replaceAll("\r\n", "\n"));
+  return hash.digest("hex");
+}
