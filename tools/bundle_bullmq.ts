@@ -11,7 +11,7 @@ import { build } from "rolldown";
 import { ROOT } from "./entries.ts";
 
 /** The parts of BullMQ that hearsay imports. The rest would add about 100 kB to the package. */
-const ENTRY_CODE = 'export { Queue, WaitingError, Worker } from "bullmq";';
+const ENTRY_CODE = 'export { Queue, UnrecoverableError, WaitingError, Worker } from "bullmq";';
 
 /** Writes the bundle and its licenses to `dist`, and makes the modules there import it. */
 export async function bundleBullmq(dist: string): Promise<void> {

@@ -15,6 +15,8 @@ import {
   type RowJournal,
 } from "../../lab/experiment/rows.ts";
 import type { BatchProgress } from "../../lab/experiment/runner.ts";
+import type { QueueStatus } from "../../lab/queue/queue_runner.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
 
 /** How often the progress is shown on a terminal, and in a log. */
 const REDRAW_INTERVAL_MS = 200;
@@ -25,6 +27,15 @@ const OVERRUN_MS = 2000;
 
 /** Number of different failures that are reported while the experiment is still running. */
 const FAILURE_NOTICES_MAX = 5;
+
+/** Time without a worker after which a notice says so. A running worker joins within two seconds. */
+const NO_WORKER_NOTICE_MS = 4000;
+
+/** The properties of a runner that the progress depends on. Only a queue has a status. */
+interface RunnerState {
+  readonly jobs: number;
+  readonly status?: QueueStatus;
+}
 
 interface BatchTimes {
   /** Number of runs that have not finished. */
@@ -41,36 +52,44 @@ export class ExperimentProgress implements BatchProgress {
     () => this.#show(),
     this.#isLive ? REDRAW_INTERVAL_MS : LOG_INTERVAL_MS,
   );
+  readonly #queueTimer: NodeJS.Timeout | undefined;
   readonly #startMs = performance.now();
   readonly #times = new Map<RunBatch, BatchTimes>();
   readonly #running = new Set<{ readonly times: BatchTimes; readonly startMs: number }>();
   readonly #failureKeys = new Set<string>();
-  readonly #jobs: number;
+  readonly #runner: RunnerState;
   readonly #noun: string;
   readonly #total: number;
   #done = 0;
   #failures = 0;
 
-  constructor(batches: readonly RunBatch[], journal: RowJournal, jobs: number) {
+  constructor(batches: readonly RunBatch[], journal: RowJournal, runner: RunnerState) {
     for (const batch of batches) {
       const done = journal.rowsOf(batch).length;
       const left = batch.seeds.length - done;
       if (left > 0) this.#times.set(batch, { left, finished: 0, finishedMs: 0 });
       this.#done += done;
     }
-    this.#jobs = jobs;
+    this.#runner = runner;
+    if (runner.status) {
+      const notices = new QueueNotices();
+      this.#queueTimer = setInterval(() => {
+        for (const notice of notices.update(runner.status!)) this.#notify(notice);
+      }, REDRAW_INTERVAL_MS);
+    }
     this.#noun = batches[0]!.mode === "real" ? "real run" : "run";
     this.#total = batches.length * batches[0]!.seeds.length;
   }
 
-  start(batch: RunBatch): (row: ExperimentRow) => void {
+  start(batch: RunBatch): (row: ExperimentRow, durationMs?: number) => void {
     const run = { times: this.#times.get(batch)!, startMs: performance.now() };
-    this.#running.add(run);
-    return ({ status, notes }) => {
+    // A queued run starts later, when a worker takes it.
+    if (!this.#runner.status) this.#running.add(run);
+    return ({ status, notes }, durationMs = performance.now() - run.startMs) => {
       this.#running.delete(run);
       run.times.left -= 1;
       run.times.finished += 1;
-      run.times.finishedMs += performance.now() - run.startMs;
+      run.times.finishedMs += durationMs;
       this.#done += 1;
       if (status === "failed") this.#onFailure(batch, notes[0]!);
     };
@@ -78,6 +97,7 @@ export class ExperimentProgress implements BatchProgress {
 
   close(): void {
     clearInterval(this.#timer);
+    clearInterval(this.#queueTimer);
     this.#view.close();
   }
 
@@ -89,8 +109,12 @@ export class ExperimentProgress implements BatchProgress {
     const key = failureKey(reason);
     if (this.#failureKeys.has(key) || this.#failureKeys.size === FAILURE_NOTICES_MAX) return;
     this.#failureKeys.add(key);
+    this.#notify(`a ${this.#noun} failed: ${reason}`);
+  }
+
+  #notify(message: string): void {
     this.#view.close();
-    printNotice(`a ${this.#noun} failed: ${reason}`);
+    printNotice(message);
   }
 
   #show(): void {
@@ -98,7 +122,9 @@ export class ExperimentProgress implements BatchProgress {
     const leftMs = this.#estimateLeftMs();
     const duration = formatDuration(1000 * Math.ceil((leftMs ?? elapsedMs) / 1000));
     const time = leftMs === undefined ? `${duration} so far` : `about ${duration} left`;
-    const note = this.#failures > 0 ? `${time}, ${formatThousands(this.#failures)} failed` : time;
+    const { status } = this.#runner;
+    const failures = this.#failures > 0 && `${formatThousands(this.#failures)} failed`;
+    const note = [status && describeWorkers(status), time, failures].filter(Boolean).join(", ");
     // An elapsed time of 0 hides the bar's own estimate, which assumes runs of equal size.
     this.#view.show({ done: this.#done, total: this.#total, elapsedMs: 0, noun: this.#noun, note });
     if (!this.#isLive)
@@ -112,6 +138,9 @@ export class ExperimentProgress implements BatchProgress {
    * another, because startup dominates small runs.
    */
   #estimateLeftMs(): number | undefined {
+    const { status } = this.#runner;
+    const jobs = status?.threads ?? this.#runner.jobs;
+    if (jobs === 0 || status?.isWaitingForRedis) return undefined;
     const all = [...this.#times.values()];
     if (all.some(({ finished }) => finished === 0)) return undefined;
     let workMs = all.reduce((sum, times) => sum + times.left * meanRunMs(times), 0);
@@ -121,8 +150,50 @@ export class ExperimentProgress implements BatchProgress {
       if (spentMs > 2 * meanRunMs(times) + OVERRUN_MS) return undefined;
       workMs -= Math.min(spentMs, meanRunMs(times));
     }
-    return workMs > 0 ? workMs / Math.min(this.#jobs, this.#total - this.#done) : undefined;
+    return workMs > 0 ? workMs / Math.min(jobs, this.#total - this.#done) : undefined;
   }
+}
+
+/** Turns the changes of a queue's status into messages. */
+class QueueNotices {
+  #previous: QueueStatus = { workers: [], threads: 0, isWaitingForRedis: false, losses: 0 };
+  #noWorkerAtMs = performance.now() + NO_WORKER_NOTICE_MS;
+
+  *update(status: QueueStatus): Generator<string> {
+    const previous = this.#previous;
+    this.#previous = status;
+    if (status.isWaitingForRedis && !previous.isWaitingForRedis)
+      yield "Redis is not responding; waiting for it";
+    if (status.losses > previous.losses)
+      yield "Redis has lost data; queuing the unfinished runs again";
+    const earlier = new Map(previous.workers.map((worker) => [worker.id, worker]));
+    for (const worker of status.workers) {
+      const before = earlier.get(worker.id);
+      earlier.delete(worker.id);
+      if (!before || describeAnswer(before) !== describeAnswer(worker))
+        yield describeAnswer(worker);
+    }
+    for (const worker of earlier.values())
+      if ("jobs" in worker) yield `a worker on ${worker.hostName} has left`;
+    if (status.workers.length > 0 || status.isWaitingForRedis) {
+      this.#noWorkerAtMs = performance.now() + NO_WORKER_NOTICE_MS;
+    } else if (performance.now() >= this.#noWorkerAtMs) {
+      this.#noWorkerAtMs = Infinity;
+      yield `there is no worker; start one on any machine with '${ownCommand()} worker' and the same --redis`;
+    }
+  }
+}
+
+function describeAnswer(worker: QueueStatus["workers"][number]): string {
+  return "jobs" in worker
+    ? `a worker on ${worker.hostName} has joined with ${pluralize(worker.jobs, "thread")}`
+    : `a worker on ${worker.hostName} cannot take part: ${worker.refusal}`;
+}
+
+function describeWorkers({ workers, isWaitingForRedis }: QueueStatus): string {
+  if (isWaitingForRedis) return "waiting for Redis";
+  const count = workers.filter((worker) => "jobs" in worker).length;
+  return count === 0 ? "no workers" : pluralize(count, "worker");
 }
 
 function meanRunMs({ finished, finishedMs }: BatchTimes): number {

@@ -73,10 +73,16 @@ type SnakeCase<Name> = Name extends `${infer First}${infer Rest}`
   : "";
 
 /** Whether a run reached the experiment's target coverage, or else why not. A win does not count. */
-const SECRET_STATUSES = ["converged", "died-out", "disconnected", "timed-out", "failed"] as const;
+export const SECRET_STATUSES = [
+  "converged",
+  "died-out",
+  "disconnected",
+  "timed-out",
+  "failed",
+] as const;
 
 /** Unlike a failed run, one that timed out or had a violation keeps its values. */
-const OBSERVED_STATUSES = ["measured", "timed-out", "violated", "failed"] as const;
+export const OBSERVED_STATUSES = ["measured", "timed-out", "violated", "failed"] as const;
 
 const STREAM_STATUSES = ["measured", "failed"] as const;
 

@@ -53,6 +53,8 @@ export interface ExperimentOptions {
   readonly coverage?: number | undefined;
   /** If present, each combination also runs on real robots. */
   readonly real?: RealPlacement | undefined;
+  /** Memory available to a simulation, in bytes. @default most of this machine's */
+  readonly memoryBytes?: number | undefined;
 }
 
 export interface ExperimentPlan {
@@ -92,7 +94,7 @@ export function planExperiment(given: SettingLists, options: ExperimentOptions):
   const combinations = choices.map((settings): Combination => {
     const levels = levelsOf(settings);
     const simulation = checkCombination(levels, () =>
-      planSimulation(simulatedSettings(settings, options, { comparesFaults, isObserved })),
+      planSimulation(simulatedSettings(settings, options, { comparesFaults, isObserved }), options),
     );
     const { base } = simulation.series;
     const listed = lists.filter(({ name }) => name !== "secret");
@@ -232,7 +234,7 @@ function areObserved(
 /** @param comparesFaults Whether any combination of the experiment has faults. */
 function simulatedSettings(
   given: SettingValues,
-  { real }: ExperimentOptions,
+  { real, memoryBytes }: ExperimentOptions,
   { comparesFaults, isObserved }: { comparesFaults: boolean; isObserved: boolean },
 ): SettingValues {
   const settings = { ...pickSettings(given, "simulated") };
@@ -246,7 +248,9 @@ function simulatedSettings(
     // faults would otherwise seem to help a slow protocol.
     settings.faultMs = undefined;
     if (settings.deadlineMs === undefined && !hasFixedLength)
-      settings.timeoutMs ??= defaultTimeoutMs(planSimulation(settings).series.base);
+      settings.timeoutMs ??= defaultTimeoutMs(
+        planSimulation(settings, { memoryBytes }).series.base,
+      );
   }
   return settings;
 }

@@ -9,16 +9,22 @@ import { describeRule } from "../../lib/faults/describe.ts";
 import { isOutageRule } from "../../lib/faults/plan.ts";
 import { formatDuration } from "../../lib/format.ts";
 import { heapMbOf } from "../sweep/plan.ts";
-import type { Combination } from "./combination.ts";
+import type { Combination, SimulatedCombination } from "./combination.ts";
 import { type ExperimentRow, failedRow, rowOf, type RowJournal, type RunBatch } from "./rows.ts";
 import { availableParallelism } from "node:os";
 
-/** Performs runs in the simulator or on real robots. */
+/** The row of a run. */
+export interface FinishedRun extends ExperimentRow {
+  /** For a queued run, the time that it spent on its worker. The journal does not store it. */
+  readonly durationMs?: number;
+}
+
+/** Performs runs in the simulator, on the workers of a queue, or on real robots. */
 export interface ExperimentRunner {
   /** Number of runs that may be in progress at once. */
   readonly jobs: number;
   /** Performs a run. Its failure is a row, not an error. */
-  run(combination: Combination, seed: number): Promise<ExperimentRow>;
+  run(combination: Combination, seed: number): Promise<FinishedRun>;
   /** Ends the runs that are in progress, and releases their resources. */
   stop(): Promise<void>;
 }
@@ -26,7 +32,7 @@ export interface ExperimentRunner {
 /** Follows the runs of {@linkcode runBatches}. */
 export interface BatchProgress {
   /** Records the start of a run, and returns the function that records its end. */
-  start(batch: RunBatch): (row: ExperimentRow) => void;
+  start(batch: RunBatch): (row: ExperimentRow, durationMs?: number) => void;
   close(): void;
 }
 
@@ -61,10 +67,10 @@ export async function runBatches(
     for (const { batch, seed } of queue) {
       if (isStopped) return;
       const finish = progress.start(batch);
-      const row = await runner.run(batch.combination, seed);
+      const { durationMs, ...row } = await runner.run(batch.combination, seed);
       if (isStopped) return;
       journal.add(batch, seed, row);
-      finish(row);
+      finish(row, durationMs);
       checkJournal?.();
     }
   };
@@ -88,7 +94,7 @@ export class SimulatedRunner implements ExperimentRunner {
   readonly #idle: SimThread[] = [];
 
   constructor(
-    combinations: readonly Combination[],
+    combinations: readonly SimulatedCombination[],
     targetCoverage: number,
     jobs = availableParallelism(),
   ) {
@@ -103,7 +109,7 @@ export class SimulatedRunner implements ExperimentRunner {
     };
   }
 
-  async run(combination: Combination, seed: number): Promise<ExperimentRow> {
+  async run(combination: SimulatedCombination, seed: number): Promise<ExperimentRow> {
     const { series, protocolSource } = combination.simulation;
     const untilCoverage = this.#targetCoverage;
     const thread = this.#idle.pop() ?? this.#startThread();
@@ -119,8 +125,7 @@ export class SimulatedRunner implements ExperimentRunner {
       return simulatedRow(outcome, combination, untilCoverage);
     } catch (error) {
       if (!(error instanceof WorkerExitError)) throw error;
-      const { name } = series.base.protocol;
-      return failedRow(`the simulation of ${name} failed with seed ${seed}: ${error.message}`);
+      return failedSimulation(combination, seed, error.message);
     }
   }
 
@@ -135,9 +140,19 @@ export class SimulatedRunner implements ExperimentRunner {
   }
 }
 
+/** Returns the row of a simulation that has ended without an outcome. */
+export function failedSimulation(
+  { simulation }: SimulatedCombination,
+  seed: number,
+  reason: string,
+): ExperimentRow {
+  const { name } = simulation.series.base.protocol;
+  return failedRow(`the simulation of ${name} failed with seed ${seed}: ${reason}`);
+}
+
 function simulatedRow(
   outcome: SimulationOutcome,
-  combination: Combination,
+  combination: SimulatedCombination,
   targetCoverage: number,
 ): ExperimentRow {
   const { result, coverageMs = [], fired, violations, virtualMs } = outcome;

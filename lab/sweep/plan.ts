@@ -299,7 +299,7 @@ function checkMemory(scenario: RobotScenario, memoryBytes: number): void {
 }
 
 /** Returns the amount of memory, in bytes, that simulations can use without causing swapping. */
-function usableMemoryBytes(): number {
+export function usableMemoryBytes(): number {
   return Math.min(totalmem() * MEMORY_FRACTION, process.availableMemory());
 }
 

@@ -27,7 +27,7 @@ test("estimates the time left only once every combination has been timed", async
     run: () => sleep(11_000).then(() => ({}) as ExperimentRow),
     stop: async () => {},
   };
-  const progress = new ExperimentProgress(batches, journal, runner.jobs);
+  const progress = new ExperimentProgress(batches, journal, runner);
   const done = runBatches(batches, runner, journal, progress, new AbortController().signal);
   await vi.advanceTimersByTimeAsync(44_000);
   await done;

@@ -1,0 +1,247 @@
+/**
+ * The data that experiments and workers exchange through Redis. It holds settings, hashes and rows,
+ * but no code. Anyone who can write to Redis can change it, so each side validates what it reads.
+ *
+ * @module
+ */
+import { z } from "zod";
+import type { RedisClient } from "../../robots/redis/client.ts";
+import { KEY_TTL_MS } from "../../robots/redis/keys.ts";
+import { OBSERVED_STATUSES, SECRET_STATUSES } from "../charts/summary.ts";
+import { type ExperimentRow, TARGET_READINGS } from "../experiment/rows.ts";
+import { robotScenario } from "../replay/scenario_schema.ts";
+import type { SimulationPlan } from "../sweep/plan.ts";
+
+/** Prefix of all keys, including BullMQ's. No run can have this name, because it has a colon. */
+export const QUEUE_PREFIX = "{hearsay:lab:queue}";
+
+/** Interval at which experiments and workers announce themselves, and look for each other. */
+export const ANNOUNCE_INTERVAL_MS = 500;
+
+/** Time after which a silent experiment or worker is no longer listed. */
+const ANNOUNCEMENT_TTL_MS = 10_000;
+
+/** Time that a process gets to clean up in Redis when it stops. A healthy server needs far less. */
+export const CLEANUP_TIMEOUT_MS = 5000;
+
+/** A piece of this size passes a 1 Mbit/s link in a second, well within a connection's timeout. */
+const PIECE_BYTES = 128_000;
+
+/** Renews an entry of KEYS[1], and returns the unexpired entries of KEYS[2]. Only Redis's clock counts. */
+const ANNOUNCE_SCRIPT = `
+local time = redis.call('TIME')
+local nowMs = time[1] * 1000 + math.floor(time[2] / 1000)
+redis.call('HSET', KEYS[1], ARGV[1], string.format('%.0f ', nowMs + ARGV[3]) .. ARGV[2])
+redis.call('PEXPIRE', KEYS[1], ARGV[3])
+local fields, listed = redis.call('HGETALL', KEYS[2]), {}
+for i = 1, #fields, 2 do
+  local expiresAtMs, json = string.match(fields[i + 1], '^(%d+) (.*)$')
+  if json and tonumber(expiresAtMs) > nowMs then table.insert(listed, json)
+  else redis.call('HDEL', KEYS[2], fields[i]) end
+end
+return listed`;
+
+const WRITE_PIECE_SCRIPT = `
+redis.call('HSET', KEYS[1], ARGV[1], ARGV[2])
+redis.call('PEXPIRE', KEYS[1], ${KEY_TTL_MS})`;
+
+const count = z.int().nonnegative();
+const id = z.string().regex(/^[0-9a-f]{16}$/);
+
+/** Other versions of hearsay read both announcements in order to report the mismatch. */
+const experimentAnnouncement = z.object({
+  /** The name of the experiment's BullMQ queue. */
+  id,
+  hostName: z.string(),
+  version: z.string(),
+  codeHash: z.string(),
+  protocolFiles: z.array(z.object({ name: z.string(), sha256: z.string() })),
+});
+
+const workerAnnouncement = z.object({
+  id,
+  hostName: z.string(),
+  /** For each experiment, the number of runs that the worker takes at once, or why it takes none. */
+  answers: z.record(id, z.union([z.object({ jobs: count }), z.object({ refusal: z.string() })])),
+});
+
+export type ExperimentAnnouncement = z.infer<typeof experimentAnnouncement>;
+export type WorkerAnnouncement = z.infer<typeof workerAnnouncement>;
+
+/** The data of a job. `combination` is an index into the stored settings. */
+export const runRequest = z.strictObject({ combination: count, seed: count });
+
+const values = z.record(z.string(), z.number());
+
+/** The return value of a job. */
+export const simulatedRowSchema = z.strictObject({
+  status: z.enum([...SECRET_STATUSES, ...OBSERVED_STATUSES]),
+  survivors: count.exactOptional(),
+  values,
+  coverageMs: z.array(z.number()),
+  names: z.array(z.string()).exactOptional(),
+  missingReports: count.exactOptional(),
+  curve: z
+    .array(
+      z.strictObject({
+        round: count,
+        timeMs: z.number(),
+        robotsUp: count,
+        missingReports: count,
+        values,
+      }),
+    )
+    .exactOptional(),
+  notes: z.array(z.string()),
+  uploads: z.strictObject({ dropped: count, backlog: count, saturated: count }).optional(),
+  repeatTimeoutMs: count.exactOptional(),
+}) satisfies z.ZodType<ExperimentRow>;
+
+/** The settings of an experiment. Each is stored once, because an edge list can take megabytes. */
+const storedSettings = z.strictObject({
+  coverage: z.literal([...TARGET_READINGS.keys()]),
+  distinctValues: z.array(z.unknown()),
+  combinations: z
+    .array(
+      z.strictObject({
+        /** Maps each field of the scenario to an index into `distinctValues`. */
+        scenario: z.record(z.string(), count),
+        deadlineRounds: count.exactOptional(),
+        /** The options that a row names if it reaches a time limit. */
+        limits: z.partialRecord(z.enum(["timeoutMs", "deadlineMs", "faultMs"]), count),
+      }),
+    )
+    .min(1),
+});
+
+/** The part of an experiment's plan that a worker needs. */
+export interface QueuedSettings {
+  readonly coverage: number;
+  readonly simulations: Iterable<Pick<SimulationPlan, "series" | "settings">>;
+}
+
+/** Reads and writes the keys other than BullMQ's. Every command may safely be sent twice. */
+export class QueueStore {
+  readonly #redis: RedisClient;
+
+  constructor(redis: RedisClient) {
+    this.#redis = redis;
+  }
+
+  /** Lists an experiment for the next few seconds, and returns the workers. */
+  announceExperiment(experiment: ExperimentAnnouncement): Promise<WorkerAnnouncement[]> {
+    return this.#announce([EXPERIMENTS_KEY, WORKERS_KEY], experiment, workerAnnouncement);
+  }
+
+  /** Lists a worker for the next few seconds, and returns the experiments. */
+  announceWorker(worker: WorkerAnnouncement): Promise<ExperimentAnnouncement[]> {
+    return this.#announce([WORKERS_KEY, EXPERIMENTS_KEY], worker, experimentAnnouncement);
+  }
+
+  async removeExperiment(experimentId: string): Promise<void> {
+    await this.#redis.hdel(EXPERIMENTS_KEY, experimentId);
+    await this.#redis.del(settingsKey(experimentId));
+  }
+
+  async removeWorker(workerId: string): Promise<void> {
+    await this.#redis.hdel(WORKERS_KEY, workerId);
+  }
+
+  /** Uploads settings until `signal` aborts, and returns the number of pieces. The last one is short. */
+  async writeSettings(
+    experimentId: string,
+    settings: QueuedSettings,
+    signal: AbortSignal,
+  ): Promise<number> {
+    const bytes = Buffer.from(encodeSettings(settings));
+    const pieces = Math.floor(bytes.length / PIECE_BYTES) + 1;
+    for (let i = 0; i < pieces && !signal.aborted; i++) {
+      const piece = bytes.subarray(i * PIECE_BYTES, (i + 1) * PIECE_BYTES);
+      await this.#redis.eval(WRITE_PIECE_SCRIPT, 1, settingsKey(experimentId), i, piece);
+    }
+    return pieces;
+  }
+
+  countPieces(experimentId: string): Promise<number> {
+    return this.#redis.hlen(settingsKey(experimentId));
+  }
+
+  /** Returns the input of {@linkcode decodeSettings}, or `undefined` if Redis no longer has it. */
+  async readSettings(experimentId: string): Promise<string | undefined> {
+    const pieces: Buffer[] = [];
+    for (;;) {
+      const piece = await this.#redis.hgetBuffer(settingsKey(experimentId), String(pieces.length));
+      if (piece === null) return undefined;
+      pieces.push(piece);
+      if (piece.length < PIECE_BYTES) return Buffer.concat(pieces).toString();
+    }
+  }
+
+  async #announce<T>(keys: string[], own: { id: string }, other: z.ZodType<T>): Promise<T[]> {
+    const args = [own.id, JSON.stringify(own), ANNOUNCEMENT_TTL_MS];
+    const listed = (await this.#redis.eval(ANNOUNCE_SCRIPT, 2, ...keys, ...args)) as string[];
+    return listed.flatMap((json) => {
+      try {
+        return [other.parse(JSON.parse(json))];
+      } catch {
+        // hearsay has not written this entry, so no process is waiting for an answer.
+        return [];
+      }
+    });
+  }
+}
+
+/**
+ * Parses stored settings. Each simulation is validated when the caller iterates to it, so that the
+ * caller can pause between large ones.
+ *
+ * @throws Error if the settings are malformed.
+ */
+export function decodeSettings(json: string): QueuedSettings {
+  const { coverage, distinctValues, combinations } = parseWith(storedSettings, JSON.parse(json));
+  const simulations = combinations.values().map(({ scenario, limits, ...series }) => {
+    const fields = Object.fromEntries(
+      Object.entries(scenario).map(([name, index]) => [name, distinctValues[index]]),
+    );
+    const parsed = parseWith(robotScenario, fields);
+    // Parsing copies an edge list. Keeping the original lets all combinations share it.
+    const base = { ...parsed, ...fields, plan: parsed.plan };
+    return { series: { ...series, base }, settings: limits };
+  });
+  return { coverage, simulations };
+}
+
+/** Validates a value from Redis. @throws Error that names the first invalid field. */
+export function parseWith<T>(schema: z.ZodType<T>, value: unknown): T {
+  const result = schema.safeParse(value);
+  if (result.success) return result.data;
+  const { path, message } = result.error.issues[0]!;
+  throw new Error(`invalid ${path.join(".") || "data"} in Redis (${message})`);
+}
+
+const EXPERIMENTS_KEY = `${QUEUE_PREFIX}:experiments`;
+const WORKERS_KEY = `${QUEUE_PREFIX}:workers`;
+
+function settingsKey(experimentId: string): string {
+  return `${QUEUE_PREFIX}:${experimentId}:settings`;
+}
+
+function encodeSettings({ coverage, simulations }: QueuedSettings): string {
+  const distinctValues: unknown[] = [];
+  const indexes = new Map<string, number>();
+  const indexOf = (value: unknown): number => {
+    const json = JSON.stringify(value);
+    if (!indexes.has(json)) indexes.set(json, distinctValues.push(value) - 1);
+    return indexes.get(json)!;
+  };
+  const combinations = Array.from(simulations, ({ series, settings }) => {
+    const { timeoutMs, deadlineMs, faultMs } = settings;
+    const fields = Object.entries(series.base).filter(([, value]) => value !== undefined);
+    return {
+      scenario: Object.fromEntries(fields.map(([name, value]) => [name, indexOf(value)])),
+      deadlineRounds: series.deadlineRounds,
+      limits: { timeoutMs, deadlineMs, faultMs },
+    };
+  });
+  return JSON.stringify({ coverage, distinctValues, combinations });
+}
