@@ -7,6 +7,8 @@ resources:
   - redis.yml
   - hosts.yml
   - coordinator.yml
+  # Uncomment the next line to add workers for `hearsay experiment --queue`.
+  # - workers.yml
 
 # To use your own Redis, remove redis.yml above, uncomment the next line, and write redis.env.
 # secretGenerator: [{ name: hearsay-redis, envs: [redis.env] }]

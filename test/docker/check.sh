@@ -8,7 +8,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-SECTIONS=(basics verdict supervision election redis_restart robots_only protocol observed stream page host_network scale cluster two_machines simulation)
+SECTIONS=(basics verdict supervision election redis_restart robots_only protocol observed stream page host_network scale cluster two_machines workers simulation)
 # Contains every character that is special in a URL, a shell or a Compose file.
 PASSWORD=$'Zx9%41k @:/#?"\'$HOME\\'
 
@@ -82,7 +82,7 @@ copy_results() { # Runs the commands that the summary printed, and checks the co
 clean_up() {
   docker ps --all --quiet --filter label=hearsay-check | xargs -r docker rm --force
   docker compose -p hearsay-second down --volumes
-  docker compose down --volumes --remove-orphans
+  docker compose --profile worker down --volumes --remove-orphans
 } >/dev/null 2>&1
 
 basics() {
@@ -379,6 +379,21 @@ two_machines() {
   grep -q robot-joined "$log" || fail "the second machine ran no robot"
   [ "$(compose port redis 6379)" = "$HEARSAY_REDIS_BIND:6379" ] || fail "Redis is not on the requested address"
   compose exec -T redis env -u REDISCLI_AUTH redis-cli ping | grep -q NOAUTH || fail "Redis accepts anonymous clients"
+}
+
+workers() {
+  local options=(--protocol anti-entropy,/protocol.ts --robots 200 --loss 0,0.2 --seeds 250)
+  experiment() { compose run --rm -T worker experiment "${options[@]}" "$@" 2>&1 | tee "$log"; }
+  step "two workers give the rows of a local experiment"
+  export HEARSAY_PROTOCOL_FILE=$PWD/docs/examples/forward.mjs HEARSAY_REDIS_PASSWORD=$PASSWORD
+  compose up --detach --scale worker=2 redis worker
+  experiment --out /data/local.csv
+  experiment --out /data/queued.csv --queue
+  [ "$(grep -c "has joined" "$log")" = 2 ] || fail "not both workers took part"
+  compose cp worker:/data/. "$scratch/workers"
+  cmp "$scratch"/workers/{local,queued}.csv || fail "the rows differ"
+  compose --profile worker down
+  [ -z "$(compose ps --all --quiet worker)" ] || fail "a worker is left"
 }
 
 simulation() {

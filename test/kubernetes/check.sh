@@ -11,7 +11,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-SECTIONS=(basics disruptions groups protocol experiment own_redis scores udp)
+SECTIONS=(basics disruptions groups protocol experiment workers own_redis scores udp)
 IMAGE=${IMAGE:-$(sed -n 's/.*newName: \(.*\), newTag: \(.*\) }/\1:\2/p' deploy/kubernetes/kustomization.yml)}
 FIREWALL_IMAGE=${FIREWALL_IMAGE:-registry.k8s.io/kube-proxy:v1.34.3}
 # Guards against hangs only. Pulling an image can take minutes.
@@ -22,6 +22,7 @@ PASSWORD=$'Zx9%41k @:/#?"\'$HOME\\'
 HOLD='HEARSAY_FAULTS={"rules":[{"kind":"store-outage","everyMs":100,"forMs":100}]}'
 JOB=job/hearsay-coordinator
 HOSTS=deployment/hearsay-host
+WORKERS=deployment/hearsay-worker
 # How long a rollout must stay stalled: six times the default seed timeout.
 STALL_SECONDS=30
 
@@ -285,6 +286,30 @@ section_experiment() {
     --real --real-seeds 2 --run demo --hosted 0 --jobs 1 --out /data/size.csv
   kubectl exec "$pod" -- tar -cf - -C /data size.csv size.html | tar -xvf - -C "$scratch"
   expect "real runs that converged" "$(grep -c ',real,[0-9]*,converged,' "$scratch/size.csv")" 4
+  remove
+}
+
+section_workers() {
+  local pod experiment
+  local options=(--protocol anti-entropy,/protocol/forward.mjs --robots 500 --loss 0,0.2 --seeds 250)
+  step "workers give the rows of a local experiment, although they and Redis are replaced"
+  configure
+  edit "$manifests/kustomization.yml" 's/# - workers.yml/- workers.yml/'
+  kubectl create configmap hearsay-protocol --from-file docs/examples/forward.mjs
+  apply
+  await_job Complete
+  kubectl set env $WORKERS HEARSAY_PROTOCOL=/protocol/forward.mjs
+  kubectl scale $WORKERS --replicas 2
+  roll_out $WORKERS
+  pod=$(kubectl get pods -l app=hearsay-host -o name | sed -n 1p)
+  kubectl exec "$pod" -- timeout $TIMEOUT_SECONDS hearsay experiment "${options[@]}" --queue --out /data/queued.csv &
+  experiment=$!
+  eventually kubectl exec "$pod" -- grep -q converged /data/queued.jsonl
+  kubectl rollout restart $WORKERS deployment/hearsay-redis
+  wait $experiment || fail "the queued experiment failed"
+  kubectl exec "$pod" -- hearsay experiment "${options[@]}" --out /data/local.csv
+  kubectl exec "$pod" -- cmp /data/local.csv /data/queued.csv || fail "the rows differ"
+  kubectl delete configmap hearsay-protocol
   remove
 }
 
