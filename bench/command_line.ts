@@ -12,7 +12,7 @@ import { expiryTraffic, failureDetection } from "./mesh/simulated.ts";
 import { agreementOfGroups, agreementOfProcesses } from "./agreement.ts";
 import { agreementWithGossipsub } from "./agreement_gossipsub.ts";
 import { agreementWithSerf } from "./agreement_serf.ts";
-import { experimentCpu, experimentMillion } from "./experiment.ts";
+import { experimentCpu, experimentMillion, experimentQueue } from "./experiment.ts";
 import { fileTransfer } from "./file_transfer.ts";
 import { hop } from "./hop.ts";
 import { importTime } from "./mesh/import_time.ts";
@@ -69,6 +69,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   simulator,
   experimentCpu,
   experimentMillion,
+  experimentQueue,
   simulatedHttp,
   workbench,
   checkRegisters,

@@ -4,18 +4,20 @@
  *
  * The floor is a process that only calls `simulate()` without checkers. The protocol file sends the
  * same messages as the built-in push-pull exchange, so the difference is the cost of its interface.
+ * It also compares the workers of `--queue` with the command's own threads.
  *
  * @module
  */
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { formatGigabytes } from "../lib/format.ts";
+import { Redis } from "ioredis";
 import { median } from "../tools/statistics.ts";
-import { atMost, type Benchmark } from "./benchmark.ts";
+import { atMost, type Benchmark, type Row } from "./benchmark.ts";
 import { CLI } from "./command.ts";
 import { Peer, track } from "./peer.ts";
 import { exitedChildrenCpuMs, peakRssBytes } from "./proc.ts";
@@ -85,6 +87,89 @@ export const experimentMillion: Benchmark = {
   },
 };
 
+export const experimentQueue: Benchmark = {
+  name: "experiment:queue",
+  description: "two workers vs. two threads, and the CPU per queued run",
+  async run({ redisUrl, quick, progress }) {
+    const redis = new Redis(redisUrl);
+    const workers = await Promise.all([startWorker(redisUrl), startWorker(redisUrl)]);
+    const queue = ["--queue", `--redis=${redisUrl}`];
+    const rounds = quick ? 1 : 3;
+    try {
+      const robots = quick ? 100 : 15_000;
+      const runs = quick ? 4 : 60;
+      const options = [`--robots=${robots}`, `--seeds=${runs}`];
+      progress(`${runs} runs of ${figure(robots)} robots`);
+      const { local, queued } = await interleave(
+        rounds,
+        {
+          local: async () => (await costOf(redis, [...options, "--jobs=2"])).seconds,
+          queued: async () => (await costOf(redis, [...options, ...queue])).seconds,
+        },
+        { skipWarmUp: true },
+      );
+      const rows: Row[] = [
+        {
+          label: `time on two workers with one thread each, ${runs} runs of ${figure(robots)} robots`,
+          ours: `${figure(median(queued))} s`,
+          baseline: `${figure(median(local))} s with --jobs 2`,
+          ...ratio(queued, local),
+          target: atMost(1.15),
+        },
+      ];
+      // The size of a row does not depend on the robots, so small runs can imitate many workers.
+      const smallRuns = quick ? 10 : 5000;
+      for (const protocol of quick ? ["anti-entropy"] : ["anti-entropy", "push-sum"]) {
+        progress(`${figure(smallRuns)} small runs of ${protocol}`);
+        const small = [`--protocol=${protocol}`, `--seeds=${smallRuns}`, ...queue];
+        const { costs } = await interleave(
+          rounds,
+          { costs: () => costOf(redis, small) },
+          { skipWarmUp: true },
+        );
+        for (const [where, key] of [
+          ["the command", "commandMs"],
+          ["Redis", "redisMs"],
+        ] as const) {
+          const value = median(costs.map((cost) => cost[key])) / smallRuns;
+          const label = `CPU per run in ${where}, ${figure(smallRuns)} runs of ${protocol}`;
+          rows.push({ label, ours: `${figure(1000 / value)} runs/s per core`, value, unit: "ms" });
+        }
+      }
+      return { rows };
+    } finally {
+      redis.disconnect();
+      await Promise.all(
+        workers.filter((worker) => worker.kill()).map((worker) => once(worker, "exit")),
+      );
+    }
+  },
+};
+
+/** Starts a worker with one thread, and waits for its first log line. */
+async function startWorker(redisUrl: string): Promise<ChildProcess> {
+  const args = [CLI, "worker", "--jobs=1", `--redis=${redisUrl}`];
+  const child = track(spawn(process.execPath, args, { stdio: ["ignore", "ignore", "pipe"] }));
+  await once(child.stderr, "data");
+  return child;
+}
+
+/** Returns the duration of an experiment, and the CPU time of the whole command and of Redis. */
+async function costOf(
+  redis: Redis,
+  options: readonly string[],
+): Promise<{ seconds: number; commandMs: number; redisMs: number }> {
+  const readRedisMs = async (): Promise<number> =>
+    (await redis.info("cpu"))
+      .matchAll(/^used_cpu_(?:sys|user):([\d.]+)/gm)
+      .reduce((sum, [, seconds]) => sum + 1000 * Number(seconds), 0);
+  const redisBeforeMs = await readRedisMs();
+  const startMs = performance.now();
+  const commandMs = 1000 * (await cpuSecondsOf(() => runExperiment(options)));
+  const seconds = (performance.now() - startMs) / 1000;
+  return { seconds, commandMs, redisMs: (await readRedisMs()) - redisBeforeMs };
+}
+
 async function cpuSecondsOf(runProcess: () => Promise<unknown>): Promise<number> {
   const beforeMs = exitedChildrenCpuMs();
   await runProcess();
@@ -97,7 +182,7 @@ async function runSimulation(robots: number): Promise<void> {
   await peer.end();
 }
 
-/** Runs an experiment with one seed, and returns its peak resident set size in bytes. */
+/** Runs an experiment with one seed by default, and returns its peak resident set size in bytes. */
 async function runExperiment(options: readonly string[]): Promise<number> {
   const directory = await mkdtemp(join(tmpdir(), "hearsay-bench-"));
   const args = [CLI, "experiment", "--seeds=1", `--out=${join(directory, "runs.csv")}`, ...options];
