@@ -15,6 +15,7 @@ import { VERSION } from "../../lib/platform/version.ts";
 import type { RedisClient } from "../../robots/redis/client.ts";
 import { close, connect } from "../../robots/redis/connect.ts";
 import { explainError, outlastOutage } from "../../robots/redis/errors.ts";
+import { EXPERIMENT_QUEUE_PREFIX } from "../../robots/redis/keys.ts";
 import { readCodeHash } from "../experiment/code_hash.ts";
 import type { Combination } from "../experiment/combination.ts";
 import { type ExperimentRunner, failedSimulation, type FinishedRun } from "../experiment/runner.ts";
@@ -23,7 +24,6 @@ import {
   CLEANUP_TIMEOUT_MS,
   type ExperimentAnnouncement,
   parseWith,
-  QUEUE_PREFIX,
   QueueStore,
   simulatedRowSchema,
   type WorkerAnnouncement,
@@ -148,7 +148,7 @@ export class QueueRunner implements ExperimentRunner {
     this.#repliedAtMs = performance.now();
     while (!this.#stopping.signal.aborted) {
       const queue = new Queue(randomBytes(8).toString("hex"), {
-        prefix: QUEUE_PREFIX,
+        prefix: EXPERIMENT_QUEUE_PREFIX,
         connection: redis,
         streams: { events: { maxLen: QUEUE_EVENTS_MAX } },
       });

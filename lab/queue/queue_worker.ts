@@ -13,6 +13,7 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { explainError, ignoreOutage, rejectionReason } from "../../robots/redis/errors.ts";
+import { EXPERIMENT_QUEUE_PREFIX } from "../../robots/redis/keys.ts";
 import { readCodeHash } from "../experiment/code_hash.ts";
 import type { ExperimentRow } from "../experiment/rows.ts";
 import { usableMemoryBytes } from "../sweep/plan.ts";
@@ -28,7 +29,6 @@ import {
   CLEANUP_TIMEOUT_MS,
   type ExperimentAnnouncement,
   parseWith,
-  QUEUE_PREFIX,
   QueueStore,
   runRequest,
   type WorkerAnnouncement,
@@ -201,7 +201,7 @@ class RunConsumer {
     const canceled = once(this.#signal, "abort");
     const redis = connect(redisUrl, { role: "bullmq", name: "hearsay-bullmq" });
     const worker = new Worker(queueName, (job) => this.#process(job), {
-      prefix: QUEUE_PREFIX,
+      prefix: EXPERIMENT_QUEUE_PREFIX,
       connection: redis,
       concurrency: runner.jobs,
       lockDuration: LOCK_MS,

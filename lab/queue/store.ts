@@ -6,14 +6,11 @@
  */
 import { z } from "zod";
 import type { RedisClient } from "../../robots/redis/client.ts";
-import { KEY_TTL_MS } from "../../robots/redis/keys.ts";
+import { EXPERIMENT_QUEUE_PREFIX, KEY_TTL_MS } from "../../robots/redis/keys.ts";
 import { OBSERVED_STATUSES, SECRET_STATUSES } from "../charts/summary.ts";
 import { type ExperimentRow, TARGET_READINGS } from "../experiment/rows.ts";
 import { robotScenario } from "../replay/scenario_schema.ts";
 import type { SimulationPlan } from "../sweep/plan.ts";
-
-/** Prefix of all keys, including BullMQ's. No run can have this name, because it has a colon. */
-export const QUEUE_PREFIX = "{hearsay:lab:queue}";
 
 /** Interval at which experiments and workers announce themselves, and look for each other. */
 export const ANNOUNCE_INTERVAL_MS = 500;
@@ -219,11 +216,11 @@ export function parseWith<T>(schema: z.ZodType<T>, value: unknown): T {
   throw new Error(`invalid ${path.join(".") || "data"} in Redis (${message})`);
 }
 
-const EXPERIMENTS_KEY = `${QUEUE_PREFIX}:experiments`;
-const WORKERS_KEY = `${QUEUE_PREFIX}:workers`;
+const EXPERIMENTS_KEY = `${EXPERIMENT_QUEUE_PREFIX}:experiments`;
+const WORKERS_KEY = `${EXPERIMENT_QUEUE_PREFIX}:workers`;
 
 function settingsKey(experimentId: string): string {
-  return `${QUEUE_PREFIX}:${experimentId}:settings`;
+  return `${EXPERIMENT_QUEUE_PREFIX}:${experimentId}:settings`;
 }
 
 function encodeSettings({ coverage, simulations }: QueuedSettings): string {

@@ -118,7 +118,10 @@ async function queuePrefix(redis: RedisClient): Promise<string> {
 }
 
 test("experiments of every kind share a worker, and get the results of local ones", async () => {
-  const { url } = await startRedis();
+  const guide = readFileSync(join(PACKAGE_ROOT, "docs/robots/redis.md"), "utf8");
+  const rules = /^ACL SETUSER (hearsay .*)$/m.exec(guide)![1]!.split(" ");
+  const { port } = await startRedis({ extraArgs: ["--user", ...rules, ">hunter2"] });
+  const url = `redis://hearsay:hunter2@127.0.0.1:${port}`;
   const inputs = {
     // As JSON, this list takes several pieces.
     "edges.txt": Array.from(
