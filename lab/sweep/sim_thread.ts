@@ -71,6 +71,8 @@ export class SimThread {
     this.#worker = new Worker(new URL("./worker.ts", import.meta.url), {
       workerData: settings,
       ...(cache !== undefined && { env: { NODE_COMPILE_CACHE: cache, ...process.env } }),
+      // A worker that inherits this option, from a script on stdin or in `--eval`, cannot load a file.
+      ...(process.execArgv.some((flag) => flag.startsWith("--input-type")) && { execArgv: [] }),
       stderr: isMuted,
       resourceLimits: {
         maxOldGenerationSizeMb: Math.max(HEAP_MB_MIN, heapMb),

@@ -1,0 +1,194 @@
+/**
+ * Checks a protocol for a program or a test, as `hearsay sim --seeds` does.
+ *
+ * @module
+ */
+import { availableParallelism } from "node:os";
+import { checkOutput } from "../../coordinator/results/run_directory.ts";
+import { describeRule } from "../../lib/faults/describe.ts";
+import { formatThousands, pluralize } from "../../lib/format.ts";
+import type { OptionRule } from "../../lib/options.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import type { Violation } from "../../lib/simulation/outcome.ts";
+import type { ShrunkScenario } from "../../lib/simulation/shrink.ts";
+import { cutShortRemark } from "../../lib/simulation/shrinking.ts";
+import type { Tally } from "../../lib/simulation/tally.ts";
+import { settingArguments } from "../../robots/settings.ts";
+import { shellCommand } from "../../ui/terminal/printable.ts";
+import type { RobotScenario } from "../simulator/scenario.ts";
+import { type CheckedSweep, checkSeeds, saveFailure } from "../sweep/check.ts";
+import { planSimulation, type SimulationPlan } from "../sweep/plan.ts";
+import { describeSize, robotTarget, violationText } from "../sweep/robot_target.ts";
+import {
+  type LabOptions,
+  type LabSettings,
+  seedsOf,
+  splitOptions,
+  toOptionError,
+  toPath,
+  toSettingValue,
+  withOptionNames,
+} from "./options.ts";
+
+/** Options of {@linkcode checkProtocol}. */
+export interface ProtocolCheckOptions extends LabSettings, LabOptions {
+  /** A built-in protocol or a file. Parameters follow colons, as in `rumor:k=3`. */
+  readonly protocol: string | URL;
+  /** Whether each seed draws its own faults, and some settings that were not given. @default false */
+  readonly swarm?: boolean | undefined;
+  /** Whether to reduce the first failure to a minimal case, for up to a minute. @default true */
+  readonly shrink?: boolean | undefined;
+  /** File in which to save a failure for `hearsay sim --replay`. Its directory must exist. @default none */
+  readonly out?: string | URL | undefined;
+}
+
+/** The result of a check in which every seed ran and passed. */
+export interface ProtocolCheckSummary {
+  /** Number of seeds. */
+  readonly runs: number;
+  /** Hash of all traces, which `hearsay sim` prints for the same options. */
+  readonly traceHash: string;
+  /** Number of times that faults fired in all seeds, by kind of rule. */
+  readonly faultsFired: Readonly<Record<string, number>>;
+}
+
+/** The smallest case that was found for the first failing seed. */
+export interface ProtocolFailure {
+  readonly seed: number;
+  readonly violation: Violation;
+  readonly robots: number;
+  readonly words: number;
+  /** Descriptions of the fault rules that remain. */
+  readonly faults: readonly string[];
+  /** Hash of the trace, which a replay repeats. */
+  readonly traceHash: string;
+  /** Path of the replay file, if `out` was given. */
+  readonly replay: string | undefined;
+}
+
+/** A protocol did not pass its check. The message is a complete report. */
+export class ProtocolCheckError extends Error {
+  override readonly name = "ProtocolCheckError";
+  /**
+   * Stable identifier: a run violated an invariant; the protocol threw, hung or ran out of memory; or
+   * the runs tested too little, for example because a requested fault never fired.
+   */
+  readonly code: "ERR_PROTOCOL_VIOLATION" | "ERR_PROTOCOL_CRASHED" | "ERR_PROTOCOL_INCONCLUSIVE";
+  /** The shrunk failure, if the code is `ERR_PROTOCOL_VIOLATION`. */
+  readonly failure: ProtocolFailure | undefined;
+
+  /** @internal */
+  constructor(code: ProtocolCheckError["code"], message: string, failure?: ProtocolFailure) {
+    super(withOptionNames(message));
+    this.code = code;
+    this.failure = failure;
+  }
+}
+
+const RULES: Record<string, OptionRule> = {
+  swarm: ["boolean", "true or false"],
+  shrink: ["boolean", "true or false"],
+  out: [
+    "string|object",
+    "a path or a file URL",
+    (out: unknown) => (typeof out === "string" ? out !== "" : out instanceof URL),
+  ],
+};
+
+/**
+ * Simulates a protocol once per seed with all invariants checked, and shrinks the first failure. The
+ * only faults are those that the options ask for, such as `swarm` or `loss`.
+ *
+ * @experimental
+ * @throws ProtocolCheckError unless every seed ran and passed, and the result is conclusive.
+ * @throws InvalidTypeError or InvalidValueError if an option or its file is unusable.
+ */
+export async function checkProtocol(options: ProtocolCheckOptions): Promise<ProtocolCheckSummary> {
+  // A missing protocol is refused, because the default one would pass in its place.
+  const given = new Map([["protocol", undefined] as const, ...splitOptions(options, RULES)]);
+  const settings = Array.from(
+    given,
+    ([name, value]) => [name, toSettingValue(name, value)] as const,
+  );
+  options.signal?.throwIfAborted();
+  try {
+    const plan = planSimulation(Object.fromEntries(settings), { swarm: options.swarm });
+    return await checkPlannedRuns(plan, options);
+  } catch (error) {
+    throw toOptionError(error);
+  }
+}
+
+async function checkPlannedRuns(
+  plan: SimulationPlan,
+  options: ProtocolCheckOptions,
+): Promise<ProtocolCheckSummary> {
+  const { swarm, shrink = true, signal = new AbortController().signal } = options;
+  const seeds = seedsOf(options, 1);
+  const jobs = Math.min(options.jobs ?? availableParallelism(), plan.jobsMax);
+  const out = toPath("out", options.out);
+  if (out !== undefined) await checkOutput(out);
+  const repeatCommand = (seed: string): string =>
+    simCommand([...settingArguments({ ...plan.settings, seed }), ...(swarm ? ["--swarm"] : [])]);
+  const target = robotTarget(plan, repeatCommand);
+  const result = await checkSeeds(target, { seeds, jobs, shrink, signal, abortsAtOnce: true })
+    .catch((error: unknown) => {
+      if (!(error instanceof UserError)) throw error;
+      throw new ProtocolCheckError("ERR_PROTOCOL_CRASHED", error.message);
+    })
+    .finally(() => signal.throwIfAborted());
+  const { tally, shrunk } = result;
+  if (shrunk === undefined) return summaryOf(result);
+  if (out !== undefined) await saveFailure(target, shrunk, out);
+  throw violationError(tally, shrunk, repeatCommand, out);
+}
+
+/** @throws ProtocolCheckError if a sweep without a shrunk failure must still not count as a pass. */
+function summaryOf({
+  tally,
+  died,
+  inconclusive,
+}: CheckedSweep<RobotScenario>): ProtocolCheckSummary {
+  const [first] = tally.found;
+  const problem = first
+    ? `seed ${first.seed} failed, but not when it ran again: ${violationText(first.violation)}`
+    : (died ?? inconclusive);
+  if (problem !== undefined)
+    throw new ProtocolCheckError("ERR_PROTOCOL_INCONCLUSIVE", `inconclusive: ${problem}`);
+  const fired = Array.from(tally.rules, ([kind, count]) => [kind, count.fired] as const);
+  return { runs: tally.runs, traceHash: tally.traceHash, faultsFired: Object.fromEntries(fired) };
+}
+
+function violationError(
+  { found, failures, runs }: Tally,
+  shrunk: ShrunkScenario<RobotScenario>,
+  repeatCommand: (seed: string) => string,
+  replay: string | undefined,
+): ProtocolCheckError {
+  const { scenario, violation } = shrunk;
+  const { seed } = found[0]!;
+  const faults = scenario.plan.rules.map(describeRule);
+  const lines = [
+    `${formatThousands(failures)} of ${pluralize(runs, "seed")} failed, starting with seed ${seed}`,
+    `smallest: ${describeSize(scenario)}${cutShortRemark(shrunk)}`,
+    ...faults.map((fault) => `fault: ${fault}`),
+    `violation: ${violationText(violation)}`,
+    replay === undefined
+      ? `repeat: ${repeatCommand(seed)}`
+      : `replay: ${simCommand(["--replay", replay])}`,
+  ];
+  return new ProtocolCheckError("ERR_PROTOCOL_VIOLATION", lines.join("\n"), {
+    seed: Number(seed),
+    violation: { ...violation },
+    robots: scenario.robots,
+    words: scenario.words,
+    faults,
+    traceHash: shrunk.trace,
+    replay,
+  });
+}
+
+function simCommand(args: readonly string[]): string {
+  return shellCommand(`${ownCommand()} sim`, args);
+}

@@ -1,0 +1,119 @@
+/**
+ * Runs the simulated part of `hearsay experiment` for a program.
+ *
+ * @module
+ */
+import type { UploadCounts } from "../../lib/gossip/network.ts";
+import type { CostPeriod, MeasureName, RowStatus } from "../charts/summary.ts";
+import { costPeriodOf, isObserved } from "../experiment/combination.ts";
+import { reportedRows } from "../experiment/csv.ts";
+import { firstRunsCheck } from "../experiment/measure.ts";
+import { planExperiment, SEEDS_DEFAULT } from "../experiment/plan.ts";
+import { RowJournal, type RunBatch } from "../experiment/rows.ts";
+import { type BatchProgress, runBatches, SimulatedRunner } from "../experiment/runner.ts";
+import { subjectOf } from "../experiment/summarize.ts";
+import {
+  type LabOptions,
+  type LabSettings,
+  seedsOf,
+  splitOptions,
+  toOptionError,
+  toSettingValue,
+} from "./options.ts";
+
+/**
+ * For each setting, one value or an array of values to compare. In an array for `faults`,
+ * `killEveryMs`, `faultMs` or `mbitPerSec`, `undefined` turns the setting off.
+ */
+export type LabSettingLists = {
+  readonly [Name in keyof LabSettings]?: LabSettings[Name] | readonly LabSettings[Name][];
+};
+
+/** Options of {@linkcode runExperiment}. */
+export interface RunExperimentOptions extends LabSettingLists, LabOptions {
+  /**
+   * Fraction of the surviving robots that must have the secret for a run to converge. It cannot be
+   * used with an observer or a stream.
+   *
+   * @default 1
+   */
+  readonly coverage?: 0.5 | 0.9 | 0.99 | 1 | undefined;
+}
+
+/** One run of an experiment: a row of the CSV file that docs/lab/experiments.md describes. */
+export interface ExperimentRun {
+  /** The settings by CSV column, such as `robots`, `kill_every_ms` or `protocol_k`. */
+  readonly settings: Readonly<Record<string, string | number | boolean>>;
+  readonly seed: number;
+  /** `converged`, or `measured` with an observer or a stream. Any other value says what went wrong. */
+  readonly status: RowStatus;
+  /** The measurements by CSV column, such as `rounds` or an observer's `error`. An empty cell is absent. */
+  readonly values: Readonly<Partial<Record<MeasureName, number | undefined>>>;
+  /** Number of robots that do not crash for good. Absent if the run failed. */
+  readonly survivors?: number;
+  /** The part of the run that its costs cover. Absent with an observer or a stream. */
+  readonly costPeriod?: CostPeriod;
+  /** The signs that the bandwidth was exceeded, if it is limited. */
+  readonly uploads?: UploadCounts;
+  /** Why the run failed, or what else limits the meaning of its values. */
+  readonly notes: readonly string[];
+  /** The command that repeats the run, and checks its invariants. */
+  readonly command: string;
+}
+
+const NO_PROGRESS: BatchProgress = { start: () => () => {}, close: () => {} };
+
+/**
+ * Simulates every combination of the settings with every seed, as `hearsay experiment` does. It
+ * checks no invariants and writes no files. A run that fails is a row, so check each `status`.
+ *
+ * @experimental
+ * @returns The rows by combination, and then by seed. The first array's value changes least often.
+ * @throws InvalidTypeError or InvalidValueError if an option or its file is unusable, or if an
+ *   observer's protocol fails at the first seed of every combination.
+ */
+export async function runExperiment(options: RunExperimentOptions): Promise<ExperimentRun[]> {
+  const lists = splitOptions(options, { coverage: ["number", "a number"] }).map(([name, given]) => {
+    const values: unknown[] = Array.isArray(given) ? given : [given];
+    return [name, Array.from(values, (value) => toSettingValue(name, value))] as const;
+  });
+  const { coverage = 1, jobs, signal = new AbortController().signal } = options;
+  signal.throwIfAborted();
+  try {
+    const { combinations, batches } = planExperiment(Object.fromEntries(lists), {
+      seeds: seedsOf(options, SEEDS_DEFAULT),
+      coverage: options.coverage,
+    });
+    const journal = new RowJournal();
+    const check = isObserved(combinations[0]!)
+      ? firstRunsCheck(undefined, batches, journal)
+      : undefined;
+    const runner = new SimulatedRunner(combinations, coverage, jobs);
+    await runBatches(batches, runner, journal, NO_PROGRESS, signal, check);
+    signal.throwIfAborted();
+    return runsOf(batches, journal, coverage);
+  } catch (error) {
+    throw toOptionError(error);
+  }
+}
+
+function runsOf(
+  batches: readonly RunBatch[],
+  journal: RowJournal,
+  coverage: number,
+): ExperimentRun[] {
+  const subject = subjectOf(batches, journal, coverage);
+  return batches.flatMap((batch) =>
+    reportedRows(batch, journal, subject).map((row) => ({
+      settings: { ...batch.combination.cells },
+      seed: row.seed,
+      status: row.status,
+      values: row.values,
+      ...(row.survivors !== undefined && { survivors: row.survivors }),
+      ...(subject.targetCoverage && { costPeriod: costPeriodOf(batch.combination) }),
+      ...(row.uploads && { uploads: { ...row.uploads } }),
+      notes: row.notes,
+      command: row.command,
+    })),
+  );
+}
