@@ -8,6 +8,7 @@ import { realpath, stat } from "node:fs/promises";
 import Module from "node:module";
 import { dirname, relative, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { runInThisContext } from "node:vm";
 import { isMainThread } from "node:worker_threads";
 
 /** Time limit for locating a syntax error. The process normally ends within 100 ms. */
@@ -45,6 +46,8 @@ export async function importDefault(path: string): Promise<ImportedDefault> {
 
 /** Removes TypeScript syntax without the warning that this function of Node.js is experimental. */
 export function stripTypes(source: string): string {
+  // Jest gives modules a copy of `process`, but Node warns through the original.
+  const process = runInThisContext("process") as NodeJS.Process;
   const emitWarning = Object.getOwnPropertyDescriptor(process, "emitWarning")!;
   Object.defineProperty(process, "emitWarning", { value: () => {} });
   try {
