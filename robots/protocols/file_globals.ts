@@ -1,0 +1,67 @@
+/**
+ * Replaces the globals that a protocol file must not use. The commands and the playground share these
+ * rules, so this module must not depend on Node.js.
+ *
+ * This is not a sandbox. It catches mistakes that would make a run impossible to replay.
+ *
+ * @module
+ */
+
+const USE_RANDOM = "use robot.random()";
+const USE_TICKS = "read robot.nowMs, and act in onTick";
+const USE_ARGUMENTS = "use only the robot, parameters and variables";
+
+/** The globals that a protocol cannot use, and what it should do instead. */
+const FORBIDDEN_GLOBALS = {
+  crypto: USE_RANDOM,
+  Date: USE_TICKS,
+  Temporal: USE_TICKS,
+  performance: USE_TICKS,
+  setTimeout: USE_TICKS,
+  setInterval: USE_TICKS,
+  setImmediate: USE_TICKS,
+  queueMicrotask: USE_TICKS,
+  Promise: USE_TICKS,
+  fetch: USE_ARGUMENTS,
+  require: USE_ARGUMENTS,
+  process: USE_ARGUMENTS,
+  Deno: USE_ARGUMENTS,
+  global: USE_ARGUMENTS,
+  globalThis: USE_ARGUMENTS,
+  self: USE_ARGUMENTS,
+  // Code that is compiled from a string would see the real globals.
+  eval: USE_ARGUMENTS,
+  Function: USE_ARGUMENTS,
+};
+
+/**
+ * Returns a function that runs a file's code with fresh variables and the replaced globals.
+ *
+ * @param code The file as a function body.
+ * @param console The console to which the file logs.
+ * @param compile Creates a non-strict function, whose stack frames have the line numbers of `body`.
+ */
+export function bindGlobals(
+  code: string,
+  console: Console,
+  compile: (body: string, parameters: string[]) => unknown,
+): () => unknown {
+  const globals: Record<string, unknown> = {
+    Math: Object.create(Math, { random: { value: forbid("Math.random", USE_RANDOM) } }),
+    console,
+  };
+  for (const [key, advice] of Object.entries(FORBIDDEN_GLOBALS)) globals[key] = forbid(key, advice);
+  // Parameters hide the forbidden globals, but strict code cannot have a parameter named `eval`.
+  // Strict mode therefore starts in an inner function, where `this` is undefined, as in a module.
+  const body = `return (function () { "use strict"; return () => {${code}\n}; })();`;
+  const bind = compile(body, Object.keys(globals)) as (...values: unknown[]) => () => unknown;
+  return bind(...Object.values(globals));
+}
+
+/** Returns a stand-in for a global, which throws on any use. */
+function forbid(name: string, advice: string): unknown {
+  function refuse(): never {
+    throw new Error(`${name} would make the run impossible to replay; ${advice}`);
+  }
+  return new Proxy(refuse, { get: refuse, set: refuse });
+}
