@@ -224,6 +224,8 @@ function drawProgressCurve(
     }
     before = y;
   }
+  // The last points may have been skipped, which would tilt the final segment.
+  if (Number.isFinite(lastX)) context.lineTo(lastX, before);
   context.lineTo(axisX(untilS, moment, width), before);
   context.stroke();
 }
