@@ -3,10 +3,11 @@
  *
  * @module
  */
-import { find } from "../../ui/web/client/dom.ts";
+import type { ProtocolChoice } from "../../robots/protocols/choice.ts";
+import { element, find } from "../../ui/web/client/dom.ts";
 import { showSlider } from "../../ui/web/client/fault_controls.ts";
 import { type ControlId, isRevealed } from "./lesson.ts";
-import { hasEffect, type Settings } from "./settings.ts";
+import { hasEffect, isEditable, type Settings } from "./settings.ts";
 
 /**
  * Cluster sizes selectable with the slider. A linear scale would make small clusters hard to
@@ -18,8 +19,9 @@ const SIZES = [2, 5, 10, 20, 40, 100, 200, 500, 1000];
 const SLIDERS = [
   ["words", ""],
   ["fanout", ""],
-  ["k", ""],
-  ["graftAfterMs", " ms"],
+  ["publishEveryMs", " ms"],
+  ["crash", "%"],
+  ["crashAtMs", " ms"],
   ["children", ""],
   ["degree", ""],
   ["rewire", ""],
@@ -50,8 +52,14 @@ export function listenToControls(change: (changed: Partial<Settings>) => void): 
   }
   for (const name of MENUS) {
     const menu = find(`#${name}`, HTMLSelectElement);
-    menu.addEventListener("change", () => change({ [name]: menu.value }));
+    menu.addEventListener("change", () =>
+      change({ [name]: menu.value, ...(name === "protocol" && { parameters: {} }) }),
+    );
   }
+  find("#parameters").addEventListener("change", () => {
+    const entries = parameterFields().map(({ name, value }) => [name, value.trim()] as const);
+    change({ parameters: Object.fromEntries(entries) });
+  });
   const seed = find("#seed", HTMLInputElement);
   seed.addEventListener("change", () => change({ seed: seed.value || "1" }));
   find("#reseed").addEventListener("click", () =>
@@ -59,7 +67,8 @@ export function listenToControls(change: (changed: Partial<Settings>) => void): 
   );
 }
 
-export function showControls(settings: Settings): void {
+/** @param protocol The protocol, once it has loaded. */
+export function showControls(settings: Settings, protocol: ProtocolChoice | undefined): void {
   const { robots, seed } = settings;
   find("#robots", HTMLInputElement).value = String(SIZES.findLastIndex((size) => size <= robots));
   find("#robots").setAttribute("aria-valuetext", String(robots));
@@ -67,12 +76,50 @@ export function showControls(settings: Settings): void {
   for (const [name, unit] of SLIDERS) {
     showSlider(name, settings[name], unit);
   }
+  if (settings.publishEveryMs === 0) {
+    find("#publishEveryMs-shown").textContent = "off";
+    find("#publishEveryMs").setAttribute("aria-valuetext", "off");
+  }
+  const canEdit = isEditable(settings.protocol);
+  find("#edit").hidden = !canEdit;
+  find("#edit").textContent = settings.isEditing ? "Close the editor" : "Edit the source";
+  find("#not-editable").hidden = canEdit;
+  showParameters(settings.parameters, canEdit ? protocol?.parameters : {});
   for (const name of MENUS) find(`#${name}`, HTMLSelectElement).value = settings[name];
   find("#seed", HTMLInputElement).value = seed;
   find("#undo").hidden = settings.faults.length === 0;
   for (const name of CONTROLS) {
     const control = find(`#${name}`);
     (control.closest("label") ?? control).hidden =
-      !isRevealed(name, settings) || !hasEffect(name, settings);
+      !isRevealed(name, settings) || !hasEffect(name, settings, protocol?.isObserved);
   }
+}
+
+/** Shows a field for each parameter. An empty one follows the default, which a draft may change. */
+function showParameters(
+  given: Settings["parameters"],
+  resolved: ProtocolChoice["parameters"] = {},
+): void {
+  // A parameter that the protocol no longer has keeps its field, so that the user can clear it.
+  const names = Object.keys({ ...resolved, ...given });
+  const shownNames = parameterFields().map(({ name }) => name);
+  // Replacing the fields would lose the focus.
+  if (names.join() !== shownNames.join()) {
+    const labels = names.map((name) => {
+      const label = element("label", name, "slider");
+      label.append(Object.assign(element("input"), { name, autocapitalize: "off" }));
+      return label;
+    });
+    find("#parameters").replaceChildren(...labels);
+  }
+  for (const field of parameterFields()) {
+    field.placeholder = String(resolved[field.name] ?? "");
+    const value = given[field.name] ?? "";
+    // A result may arrive while the user is typing, so write only a setting that has changed.
+    if (field.defaultValue !== value) Object.assign(field, { value, defaultValue: value });
+  }
+}
+
+function parameterFields(): HTMLInputElement[] {
+  return [...find("#parameters").querySelectorAll("input")];
 }

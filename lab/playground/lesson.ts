@@ -7,7 +7,9 @@ import type { SimulationStep } from "../simulator/step.ts";
 import { DEFAULT_SETTINGS, type ManualFault, type Settings } from "./settings.ts";
 
 /** The ID of a form control. */
-export type ControlId = Exclude<keyof Settings, "lesson" | "faults"> | ManualFault["kind"];
+export type ControlId =
+  | Exclude<keyof Settings, "lesson" | "faults" | "isEditing" | "parameters">
+  | ManualFault["kind"];
 
 export interface LessonStep {
   readonly title: string;
@@ -29,7 +31,13 @@ export interface LessonStep {
 /** Text shown after the tutorial ends, or when the user opens a shared link to a run. */
 export const FREE_PLAY: Pick<LessonStep, "title" | "text"> = {
   title: "Try it yourself",
-  text: "Change any setting. Faults stay active until you end them. The URL encodes the entire run, so anyone who opens it sees the same result.",
+  text: "Change any setting, or edit a protocol. Faults stay active until you end them. The URL encodes the entire run, so anyone who opens it sees the same result.",
+};
+
+/** Text shown while the editor is open. */
+export const EDITING: typeof FREE_PLAY = {
+  title: "Edit a protocol",
+  text: "Change the code and press Run. A link carries the settings but never the code, so download the file to share it.",
 };
 
 /** The steps. `lesson_test.ts` checks their statements against the simulator. */

@@ -3,12 +3,17 @@
  *
  * @module
  */
-import { pluralize } from "../../lib/format.ts";
+import { capitalize, pluralize } from "../../lib/format.ts";
+import { describeDeliveries, NO_WORD_SENT } from "../../lib/gossip/deliveries.ts";
+import type { GossipResult } from "../../lib/gossip/result.ts";
+import { CurveSketch } from "../../ui/web/curve_sketch.ts";
+import { type Html, html } from "../../ui/web/html.ts";
+import { coverageByAgeChart, observationCharts } from "../../ui/web/observation_charts.ts";
 import { describeDieOut } from "../../lib/gossip/measurements.ts";
 import { element, find } from "../../ui/web/client/dom.ts";
 import { convergedAtS, type Panel } from "../../ui/web/client/player.ts";
 import type { SimulatedRun } from "./simulator.ts";
-import { FREE_PLAY, LESSON, presetOf } from "./lesson.ts";
+import { EDITING, FREE_PLAY, LESSON, presetOf } from "./lesson.ts";
 import { ROUND_S, type Settings, toFragment } from "./settings.ts";
 
 export type PlayedRun = Panel & Pick<SimulatedRun, "outcome" | "knownWords">;
@@ -16,7 +21,7 @@ export type PlayedRun = Panel & Pick<SimulatedRun, "outcome" | "knownWords">;
 export function showLesson(settings: Settings): void {
   const { lesson } = settings;
   const isInLesson = lesson > 0;
-  const { title, text } = LESSON[lesson - 1] ?? FREE_PLAY;
+  const { title, text } = LESSON[lesson - 1] ?? (settings.isEditing ? EDITING : FREE_PLAY);
   find("main").classList.toggle("in-lesson", isInLesson);
   find("#step-number").textContent = isInLesson
     ? `The hearsay lesson, step ${lesson} of ${LESSON.length}`
@@ -55,10 +60,37 @@ export function showResults(settings: Settings, results: readonly PlayedRun[], a
     target.replaceChildren(...spans);
 }
 
+/** Draws the curves of runs with an observer or a stream, over those of the previous runs. */
+export function showCurves(runs: readonly PlayedRun[], previous: readonly GossipResult[]): void {
+  const charts = runs.map((run, i) => curvesOf(run, previous[i]));
+  // The template escapes the names and notes that a draft returns.
+  find("#curves").innerHTML = html`${charts}`.text;
+  if (document.querySelector("#curves .previous"))
+    find("#curves").prepend(element("p", "The dashed curve is the previous run.", "hint"));
+}
+
 /** Returns the time at which a step has its result: the end of the round in which all runs converge. */
 export function resultAtS({ lesson }: Settings, results: readonly PlayedRun[]): number {
   if (lesson === 0 || LESSON[lesson - 1]?.needsWinner) return Infinity;
   return Math.ceil(Math.max(...results.map(({ run }) => convergedAtS(run))) / ROUND_S) * ROUND_S;
+}
+
+function curvesOf({ name, outcome }: PlayedRun, previous?: GossipResult): Html | undefined {
+  const { observation, deliveries, payloadMessages } = outcome.result!;
+  if (observation) {
+    const previousSketch = previous?.observation && new CurveSketch(previous.observation);
+    return observationCharts(new CurveSketch(observation), observation.notes, previousSketch);
+  }
+  if (!deliveries) return undefined;
+  const sentences = describeDeliveries(deliveries).map(
+    ([label, text]) => `${capitalize(label)}: ${text}. `,
+  );
+  return html`<p class="hint">
+      <strong>${name}</strong> ${sentences} ${payloadMessages === 0 && `Note: ${NO_WORD_SENT}.`}
+    </p>
+    <div class="curves">
+      ${coverageByAgeChart(deliveries.coverageMs, previous?.deliveries?.coverageMs)}
+    </div>`;
 }
 
 function hasOnlyKilledAtStart(settings: Settings): boolean {
@@ -73,7 +105,13 @@ function isPreset(settings: Settings): boolean {
 
 /** Describes how a run ends. `name` is empty unless several runs are compared. */
 function resultElement({ name, run, outcome }: PlayedRun): HTMLElement {
-  const { rounds, virtualMs, result } = outcome;
+  const { rounds, virtualMs, result, violations } = outcome;
+  if (violations[0]) return element("span", `Violation: ${violations[0].what}.`, "failed");
+  if ((result?.observation ?? result?.deliveries) && "reason" in result.ending) {
+    const { kind, reason } = result.ending;
+    const text = name === "" ? capitalize(reason) : `${name}: ${reason}`;
+    return element("span", `${text}.`, kind === "measured" ? "" : "failed");
+  }
   // Convergence describes a run with any of these endings. A new one may need its own sentence.
   result?.ending.kind satisfies
     | "won"
@@ -85,7 +123,11 @@ function resultElement({ name, run, outcome }: PlayedRun): HTMLElement {
     | undefined;
   const diedOut = result?.diedOut;
   if (diedOut)
-    return element("span", `The ${describeDieOut(diedOut, run.robots.count)}.`, "failed");
+    return element(
+      "span",
+      `The ${describeDieOut(diedOut, run.robots.count, result.measurements?.survivors)}.`,
+      "failed",
+    );
   const subject = name === "" ? "This run" : `${name}:`;
   if (rounds !== undefined)
     return element(

@@ -11,25 +11,27 @@ import { type MessageView, showMessages } from "../../ui/web/client/message_view
 import { RunPlayer } from "../../ui/web/client/player.ts";
 import { describeSetup, RunData } from "../../ui/web/client/run.ts";
 import { SecretPanel } from "../../ui/web/client/run_panels.ts";
+import { legendEntries } from "../../ui/web/player_markup.ts";
+import type { GossipResult } from "../../lib/gossip/result.ts";
+import { describeShortWarmUp, hasWinner } from "../../robots/protocols/choice.ts";
+import type { RobotScenario } from "../simulator/scenario.ts";
+import { ProtocolEditor } from "./editor.ts";
+import { CRASH_WINDOW_MS } from "./plan.ts";
 import { listenToControls, showControls } from "./controls.ts";
-import { hiddenKindsOf, legendOf, LESSON, presetOf, secretWords } from "./lesson.ts";
-import { type PlayedRun, resultAtS, showLesson, showResults } from "./lesson_view.ts";
+import { legendOf, LESSON, presetOf, secretWords } from "./lesson.ts";
+import { type PlayedRun, resultAtS, showCurves, showLesson, showResults } from "./lesson_view.ts";
 import {
   toFragment,
-  commandOf,
-  CRASH_WINDOW_MS,
   toggleFault,
   DEFAULT_SETTINGS,
-  scenarioOf,
   type Settings,
-  settingsProblem,
   parseFragment,
   type ManualFault,
   activeFault,
   variantsOf,
 } from "./settings.ts";
 import { Simulations } from "./simulations.ts";
-import type { SimulatedRun } from "./simulator.ts";
+import type { PlaygroundResult, SimulatedRun } from "./simulator.ts";
 
 /** Longest playback of a lesson step, in seconds. A longer run plays at a higher speed. */
 const STEP_DURATION_S_MAX = 10;
@@ -38,6 +40,12 @@ class Playground {
   readonly #player: RunPlayer;
   readonly #simulations: Simulations;
   readonly #secret = new SecretPanel();
+  readonly #editor = new ProtocolEditor(() => this.#restart({}));
+  /** The latest scenario of the chosen protocol. Only the worker can tell what a draft declares. */
+  #scenario: RobotScenario | undefined;
+  /** The latest results of the chosen protocol, and the last ones that differed from them. */
+  #results: readonly GossipResult[] = [];
+  #previousResults: readonly GossipResult[] = [];
   /** The runs on display. Empty while a step of the lesson is being simulated. */
   #runs: readonly PlayedRun[] = [];
   /** The run whose records the secret panel holds. */
@@ -50,9 +58,7 @@ class Playground {
   constructor() {
     this.#player = new RunPlayer();
     this.#player.countsRounds = true;
-    this.#simulations = new Simulations((result) =>
-      result.kind === "runs" ? this.#show(result.runs) : this.#showProblem(result.text),
-    );
+    this.#simulations = new Simulations((result) => this.#receive(result));
     this.#player.playhead.onChange(() => {
       this.#updateFaultButtons();
       this.#updateSecret();
@@ -62,6 +68,14 @@ class Playground {
       showResults(this.#settings, this.#runs, this.#player.playhead.atS);
     });
     listenToControls((changed) => this.#restart(changed));
+    this.#on("edit", () => {
+      this.#restart({ isEditing: !this.#settings.isEditing });
+      if (this.#settings.isEditing) this.#editor.focus();
+    });
+    this.#on("stop", () => {
+      this.#stop("Stopped. If the run never finishes, look for an endless loop.");
+      this.#editor.focus();
+    });
     this.#on("cut", () => this.#toggleFault("cut"));
     this.#on("kill", () => this.#toggleFault("kill"));
     this.#on("undo", () => this.#change({ faults: [] }));
@@ -73,6 +87,12 @@ class Playground {
     const open = (): void => {
       if (location.hash === "" || location.hash === "#docs") return this.#goTo(1);
       this.#open(parseFragment(location.hash.slice(1)));
+      if (!this.#settings.isEditing) return;
+      const source = this.#editor.hasDraft ? "your own draft" : "the built-in source";
+      this.#write(
+        "notice",
+        `A link never carries code, so this is ${source}. If someone sent you the link, ask for their file.`,
+      );
     };
     window.addEventListener("hashchange", open);
     // The fragment holds the settings, so following the link to the footer would discard them.
@@ -111,42 +131,66 @@ class Playground {
   }
 
   #change(changed: Partial<Settings>): void {
+    const before = this.#settings;
     // Encode the settings as a URL fragment and parse them back, so that a shared link reproduces
     // exactly this run.
     this.#settings = parseFragment(toFragment({ ...this.#settings, ...changed }));
     const settings = this.#settings;
     history.replaceState(null, "", `#${toFragment(settings)}`);
-    showControls(settings);
-    showLesson(settings);
-    const problem = settingsProblem(settings);
-    if (problem !== undefined) {
-      this.#simulations.cancel();
-      this.#write("command", "");
-      return this.#showProblem(problem);
+    const isOtherProtocol = settings.protocol !== before.protocol;
+    if (isOtherProtocol) {
+      this.#scenario = undefined;
+      this.#results = [];
     }
-    const variants = variantsOf(settings);
+    showControls(settings, this.#scenario?.protocol);
+    showLesson(settings);
+    this.#write("notice", "");
+    this.#editor.open(settings.isEditing ? settings.protocol : undefined);
+    // A draft that exhausts the memory crashes the tab, and must not do so again after a reload.
+    if (this.#editor.hasDraft && (isOtherProtocol || !before.isEditing))
+      return this.#stop("Your draft was restored. Press Run to simulate it.");
     // The previous step's results must not appear under a new step while it is being simulated.
     if (settings.lesson > 0) this.#runs = [];
     this.#player.hidesFuture = settings.lesson > 0;
     this.#player.legendLabels = legendOf(settings.lesson);
     this.#simulations.request({
-      scenarios: variants.map(scenarioOf),
-      hiddenKinds: hiddenKindsOf(settings.lesson),
+      settings,
+      draft: settings.isEditing ? this.#editor.submit() : undefined,
     });
-    this.#write("command", variants.map(commandOf).join("\n\n"));
     showResults(settings, this.#runs, 0);
+  }
+
+  /** Ends any simulation, and shows `text` in place of the run. */
+  #stop(text: string): void {
+    this.#simulations.cancel();
+    this.#receive({ kind: "problem", plans: [], text });
+    find("#problem").classList.remove("failed");
+  }
+
+  #receive(result: PlaygroundResult): void {
+    const { plans } = result;
+    this.#scenario = plans[0]?.scenario ?? this.#scenario;
+    showControls(this.#settings, this.#scenario?.protocol);
+    this.#write("command", plans.map(({ commands }) => commands.simulated).join("\n\n"));
+    this.#write("real-command", plans.map(({ commands }) => commands.real).join("\n\n"));
+    if (result.kind === "runs") this.#show(result.runs, this.#scenario!);
+    else this.#showProblem(result.text);
   }
 
   /** Shows why there is no run, in place of the previous one. */
   #showProblem(text: string): void {
     this.#runs = [];
     this.#write("problem", text);
+    find("#problem").classList.add("failed");
     this.#write("trace", "");
+    this.#editor.pointAt(text);
     showResults(this.#settings, this.#runs, 0);
   }
 
-  #show(runs: readonly SimulatedRun[]): void {
+  #show(runs: readonly SimulatedRun[], scenario: RobotScenario): void {
     this.#write("problem", "");
+    const warning = describeShortWarmUp(scenario);
+    if (warning !== undefined) this.#write("notice", `Warning: ${warning}.`);
     const variants = variantsOf(this.#settings);
     const panels = runs.map(({ metadata, blocks, outcome, knownWords }, i): PlayedRun => {
       const run = new RunData(metadata);
@@ -157,9 +201,19 @@ class Playground {
       return { name: variants[i]!.exchange, remark, run, outcome, knownWords };
     });
     this.#runs = panels;
+    const results = runs.map(({ outcome }) => outcome.result!);
+    if (JSON.stringify(results) !== JSON.stringify(this.#results))
+      this.#previousResults = this.#results;
+    this.#results = results;
+    showCurves(panels, this.#previousResults.length === runs.length ? this.#previousResults : []);
+    find("main").classList.toggle("observed", scenario.protocol.isObserved === true);
+    find(".player .legend").innerHTML = legendEntries(runs[0]!.metadata);
     this.#player.endSMax = resultAtS(this.#settings, panels);
     this.#player.show(panels);
     if (this.#isRestarting && this.#settings.lesson > 0) this.#player.fitSpeed(STEP_DURATION_S_MAX);
+    // No word exists during the warm-up, so playback starts after it.
+    if (this.#isRestarting && scenario.stream)
+      this.#player.playhead.seek(scenario.stream.warmUpMs / 1000);
     this.#isRestarting = false;
     const [{ name, run }] = panels as [PlayedRun];
     this.#write("setup", name === "" ? describeSetup(run.metadata) : "");
@@ -180,7 +234,8 @@ class Playground {
 
   /** Index of the robot that the kill button applies to. */
   get #robot(): number {
-    return this.#player.selected ?? 0;
+    const crashes = this.#runs[0]?.run.metadata.crashes;
+    return this.#player.selected ?? crashes?.findIndex(({ survivors }) => survivors > 0) ?? 0;
   }
 
   get #nowMs(): number {
@@ -190,8 +245,9 @@ class Playground {
   #toggleFault(kind: ManualFault["kind"]): void {
     const { playhead } = this.#player;
     const isInLesson = this.#settings.lesson > 0;
+    const endsWithResult = isInLesson || (this.#scenario && !hasWinner(this.#scenario));
     // A fault that starts after the result would teach nothing, so the run starts over with it.
-    if (isInLesson && playhead.atS >= playhead.endS && this.#activeFault(kind) === undefined)
+    if (endsWithResult && playhead.atS >= playhead.endS && this.#activeFault(kind) === undefined)
       playhead.seek(0);
     // The lesson plays the changed run as soon as it has been simulated.
     if (isInLesson) playhead.isPaused = false;
@@ -206,7 +262,7 @@ class Playground {
   #updateSecret(): void {
     const { activePanel, selected, playhead } = this.#player;
     const played = this.#runs[activePanel];
-    if (played === undefined) return;
+    if (played === undefined || played.run.metadata.observed) return;
     const { name, run, knownWords } = played;
     const { total, count } = run.robots;
     if (played !== this.#secretRun) {
@@ -214,7 +270,8 @@ class Playground {
       this.#secret.reset({ wordCount: total, shownCount: total, words: secretWords(total) });
       for (const record of knownWords) this.#secret.add(record);
     }
-    const learner = run.robots.at(count - 1, 0).known < total ? count - 1 : 0;
+    const last = run.metadata.crashes?.findLastIndex(({ survivors }) => survivors > 0) ?? count - 1;
+    const learner = run.robots.at(last, 0).known < total ? last : this.#robot;
     this.#secret.show(run, playhead.atS, selected ?? learner, name);
   }
 

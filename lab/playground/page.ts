@@ -5,10 +5,17 @@
  */
 import { readFileSync } from "node:fs";
 import { html, markup } from "../../ui/web/html.ts";
-import { dataElement, renderDocument } from "../../ui/web/page.ts";
+import { dataElement, hash, renderDocument } from "../../ui/web/page.ts";
 import { MESSAGES, playerElements, SECRET, slider, STATUS } from "../../ui/web/player_markup.ts";
-import { LIMITS, ROUND_S, TOPOLOGIES } from "./settings.ts";
-import { SPREADING_PROTOCOL_NAMES } from "../../robots/protocols/choice.ts";
+import {
+  fileNameOf,
+  isEditable,
+  LIMITS,
+  PUBLISH_STEP_MS,
+  ROUND_S,
+  TOPOLOGIES,
+} from "./settings.ts";
+import { PROTOCOL_NAMES } from "../../robots/protocols/choice.ts";
 
 /**
  * Returns the playground's HTML.
@@ -23,17 +30,38 @@ export function playgroundPage(script: string, simulator: string): string {
     style: readFileSync(new URL("page.css", import.meta.url), "utf8"),
     script,
     main: html`<main class="beside">
-      ${STATUS} ${PANEL}
+      ${STATUS} ${PANEL} ${EDITOR}
       <div class="run">
         <p id="problem" class="failed" role="alert"></p>
+        <p id="notice" role="status"></p>
+        <div id="curves"></div>
         ${SECRET} ${playerElements({ roundS: ROUND_S, gossip: {} })}
         <p id="setup" class="hint"></p>
       </div>
       <div id="run-messages" class="advanced">${MESSAGES}</div>
     </main>`,
-    data: [dataElement('id="simulator"', simulator)],
-    allowed: { "worker-src": "blob:" },
+    data: [
+      dataElement('id="simulator"', simulator),
+      dataElement('id="sources"', JSON.stringify(protocolSources())),
+    ],
+    // The worker inherits this policy, which lets it compile a draft but not reach the network.
+    allowed: {
+      "worker-src": "blob:",
+      "script-src": `'${hash(script)}' 'unsafe-eval'`,
+      // Chromium adds style attributes when the user types over highlighted code.
+      "style-src-attr": "'unsafe-inline'",
+    },
   });
+}
+
+/** Returns the source of each editable protocol, with the import that a user's file would have. */
+export function protocolSources(): Record<string, string> {
+  const entries = PROTOCOL_NAMES.filter(isEditable).map((name) => {
+    const file = new URL(`../../robots/protocols/${fileNameOf(name)}`, import.meta.url);
+    const text = readFileSync(file, "utf8").replaceAll("\r\n", "\n");
+    return [name, text.replace('"./mod.ts"', '"hearsay/protocol"')] as const;
+  });
+  return Object.fromEntries(entries);
 }
 
 function setting(name: keyof typeof LIMITS, label: string, step = 1): string {
@@ -55,15 +83,27 @@ const PANEL = markup(`<div class="panel">
 <section class="settings" aria-label="Settings">
 ${menu("topology", "Topology", TOPOLOGIES)}
 ${setting("children", "Children per robot")}${setting("degree", "Degree")}${setting("rewire", "Rewiring probability", 0.01)}${setting("links", "Links per new robot")}
-${menu("protocol", "Protocol", SPREADING_PROTOCOL_NAMES)}
-${setting("k", "Redundant pushes (k)")}${setting("graftAfterMs", "Wait before grafting", 50)}
+${menu("protocol", "Protocol", PROTOCOL_NAMES)}
+<div class="advanced"><button type="button" id="edit"></button><p id="not-editable" class="hint">Choose another protocol to edit its source. Anti-entropy is part of the engine.</p></div>
+<div id="parameters" role="group" aria-label="Parameters of the protocol"></div>
 <label class="slider">Exchange<select id="exchange"><option value="push">push</option><option value="pull">pull</option><option value="push-pull">push-pull</option><option value="all">all three, side by side</option></select></label>
 ${setting("fanout", "Fanout")}
 <label class="slider" for="robots">Robots<output id="robots-shown"></output><input type="range" id="robots" min="0" max="8"></label>
-${setting("words", "Words")}${setting("loss", "Loss", 5)}${setting("duplicate", "Duplication", 5)}${setting("delayMs", "Delay", 5)}${setting("quietMs", "Quiet period", 100)}
+${setting("words", "Words")}${setting("publishEveryMs", "Stream: a word every", PUBLISH_STEP_MS)}${setting("loss", "Loss", 5)}${setting("duplicate", "Duplication", 5)}${setting("delayMs", "Delay", 5)}
+${setting("crash", "Permanent crashes", 5)}${setting("crashAtMs", "Time of the crashes", 100)}${setting("quietMs", "Quiet period", 100)}
 <label class="slider">Seed<span class="row"><input id="seed" maxlength="40"><button type="button" id="reseed">Next seed</button></span></label>
 <button type="button" id="undo">Undo all partitions and kills</button>
 <p id="step-changed" class="hint">The lesson describes the original settings. <button type="button" id="step-reset">Restore them</button></p>
 </section>
-<details class="advanced"><summary>Reproduce this run in a terminal</summary><pre id="command" tabindex="0"></pre><p id="trace"></p></details>
+<details id="commands" class="advanced"><summary>Reproduce this run in a terminal</summary>
+<p id="download-hint">Download the file, and run this in its directory. If the browser renames the file, use that name.</p>
+<pre id="command" tabindex="0"></pre><p id="trace"></p>
+<p>With real robots, whose timing differs:</p><pre id="real-command" tabindex="0"></pre></details>
 </div>`);
+
+const EDITOR = markup(`<section id="editor" aria-labelledby="file-name" hidden>
+<h2 id="file-name"></h2><p id="draft-status" class="hint" role="status"></p>
+<div id="code"></div>
+<div class="row"><button type="button" id="run">Run</button><button type="button" id="stop" disabled>Stop</button><button type="button" id="download">Download</button><button type="button" id="restore">Reset</button></div>
+<p id="shortcuts" class="hint">Ctrl+Enter runs, and Ctrl+] indents (⌘ on a Mac). Tab leaves the editor.</p>
+</section>`);

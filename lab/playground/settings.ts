@@ -1,41 +1,22 @@
 /**
- * Playground settings, and their conversion to a URL fragment, a scenario and a command line.
+ * Playground settings, and their conversion to and from a URL fragment.
  *
  * @module
  */
 import { robotName } from "../../lib/ids.ts";
 import type { Exchange } from "../../robots/protocols/anti_entropy.ts";
-import { networkRules } from "../../lib/faults/network_rules.ts";
-import type { Rule } from "../../lib/faults/plan.ts";
-import { DEFAULT_SCENARIO, type RobotScenario } from "../simulator/scenario.ts";
-import { roundsAllowed } from "../simulator/swarm.ts";
+import { DEFAULT_SCENARIO } from "../simulator/scenario.ts";
 import {
-  buildGraph,
-  formatTopology,
   type GeneratedTopology,
   TOPOLOGY_DEFAULTS,
-  topologyProblem,
   TOPOLOGY_NAMES,
 } from "../../lib/gossip/topology.ts";
-import {
-  BUILT_IN_PROTOCOLS,
-  chooseProtocol,
-  DEFAULT_PROTOCOL,
-  isAntiEntropy,
-  PROTOCOL_INBOX_MAX,
-  SPREADING_PROTOCOL_NAMES,
-  type ProtocolChoice,
-} from "../../robots/protocols/choice.ts";
-import { settingArguments, protocolSettings } from "../../robots/settings.ts";
-import { shellCommand } from "../../ui/terminal/printable.ts";
+import { DEFAULT_PROTOCOL, needsStream, PROTOCOL_NAMES } from "../../robots/protocols/choice.ts";
 
 export const TOPOLOGIES = TOPOLOGY_NAMES as readonly Settings["topology"][];
 
-/** The defaults of the settings that only some protocols and topologies have as parameters. */
+/** The defaults of the settings that only some topologies have as parameters. */
 const PARAMETER_DEFAULTS = {
-  fanout: 1,
-  k: 2,
-  graftAfterMs: 500,
   children: 2,
   degree: 4,
   rewire: 0.1,
@@ -62,10 +43,21 @@ export interface Settings extends Readonly<typeof PARAMETER_DEFAULTS> {
   readonly seed: string;
   readonly robots: number;
   readonly words: number;
+  /** The name of a built-in protocol. */
   readonly protocol: string;
+  /** Whether the editor is open. Its text then runs instead of the built-in protocol. */
+  readonly isEditing: boolean;
+  /** The parameters that the user has given. Anti-entropy has `exchange` and `fanout` instead. */
+  readonly parameters: Readonly<Record<string, string>>;
   readonly topology: GeneratedTopology["name"] | "complete";
   /** Exchange mode; `all` compares every mode side by side. */
   readonly exchange: Exchange | "all";
+  readonly fanout: number;
+  /** Time between the words of a stream, or 0 if all words exist at time zero. */
+  readonly publishEveryMs: number;
+  /** Percentage of robots that crash for good. */
+  readonly crash: number;
+  readonly crashAtMs: number;
   /** Percentage of messages dropped. */
   readonly loss: number;
   readonly duplicate: number;
@@ -83,9 +75,15 @@ export const DEFAULT_SETTINGS: Settings = {
   robots: 10,
   words: 1,
   protocol: DEFAULT_PROTOCOL.name,
+  isEditing: false,
+  parameters: {},
   topology: "complete",
   ...PARAMETER_DEFAULTS,
   exchange: "push-pull",
+  fanout: 1,
+  publishEveryMs: 0,
+  crash: 0,
+  crashAtMs: 0,
   loss: 0,
   duplicate: 0,
   delayMs: 20,
@@ -102,8 +100,9 @@ export const LIMITS = {
   robots: [2, 1000],
   words: [1, 100],
   fanout: [1, 5],
-  k: [1, 10],
-  graftAfterMs: [0, 1000],
+  publishEveryMs: [0, 1000],
+  crash: [0, 90],
+  crashAtMs: [0, 9000],
   children: [1, 10],
   degree: [3, 12],
   rewire: [0, 1],
@@ -117,25 +116,6 @@ export const LIMITS = {
 
 type Numbers = keyof typeof LIMITS;
 
-/**
- * Time allowed for convergence after the last manual fault starts or ends. It is enough for about
- * 70% loss, and short enough to record 1,000 robots that never converge.
- */
-const CONVERGENCE_MS_MAX = 10_000;
-
-/**
- * Additional time on a topology, for each hop from the first robot to the farthest one, and for each
- * neighbor of the robot that has the most. A word waits at every hop, and a hub pushes to
- * one at a time. The simulator's own deadline is too generous to record a run that never converges.
- */
-const HOP_MS = 500;
-
-/**
- * Time window for a manually triggered crash. The crash time is random within the window, so the
- * window is kept short to make the crash immediate.
- */
-export const CRASH_WINDOW_MS = 1;
-
 /** Duration of a gossip round, in seconds. */
 export const ROUND_S: number = DEFAULT_SCENARIO.gossipMs / 1000;
 
@@ -143,122 +123,55 @@ const FAULTS_MAX = 50;
 const TIME_MS_MAX = 600_000;
 const SEED_CHARS_MAX = 40;
 
-/** Returns whether a setting affects the run, given the chosen protocol and topology. */
-export function hasEffect(name: string, settings: Settings): boolean {
-  if (name !== "exchange" && !(name in PARAMETER_DEFAULTS)) return true;
-  const { parameters } = BUILT_IN_PROTOCOLS[settings.protocol]!;
-  return name in { ...parameters, ...topologyOf(settings)?.parameters };
+/** The shortest interval of a stream that the slider offers. */
+export const PUBLISH_STEP_MS = 100;
+
+/** Distinguishes a protocol's parameters from the other settings in a URL fragment. */
+const PARAMETER_PREFIX = "protocol.";
+
+/**
+ * Returns whether a setting affects the run, given the other settings.
+ *
+ * @param isObserved Whether the protocol has an observer, which is known only once it has loaded.
+ */
+export function hasEffect(name: string, settings: Settings, isObserved = false): boolean {
+  const { protocol, topology } = settings;
+  if (name in PARAMETER_DEFAULTS)
+    return topology !== "complete" && name in TOPOLOGY_DEFAULTS[topology];
+  switch (name) {
+    case "exchange":
+    case "fanout":
+      return !isEditable(protocol);
+    case "isEditing":
+    case "parameters":
+      return isEditable(protocol);
+    case "crashAtMs":
+      return settings.crash > 0;
+    case "words":
+      return !isObserved || settings.isEditing;
+    case "publishEveryMs":
+      return !isObserved;
+    case "quietMs":
+      return !isObserved && settings.publishEveryMs === 0;
+    default:
+      return true;
+  }
 }
 
-/** Says why the settings cannot be simulated, or returns `undefined` if they can. */
-export function settingsProblem(settings: Settings): string | undefined {
-  const problem = topologyProblem(topologyOf(settings), settings.robots);
-  return problem && `Cannot use the topology ${settings.topology}: ${problem}.`;
+/** Checks whether a built-in protocol is written as a protocol file. Only anti-entropy is not. */
+export function isEditable(protocol: string): boolean {
+  return protocol !== DEFAULT_PROTOCOL.name;
+}
+
+/** Returns the name of a protocol's file, both in robots/protocols/ and as a download. */
+export function fileNameOf(protocol: string): string {
+  return `${protocol.replaceAll("-", "_")}.ts`;
 }
 
 /** Returns the settings of the runs to show side by side, each with a single exchange mode. */
 export function variantsOf(settings: Settings): readonly Settings[] {
   if (settings.exchange !== "all") return [settings];
   return EXCHANGES.map((exchange) => ({ ...settings, exchange }));
-}
-
-/**
- * Converts playground settings to a scenario. Running the command from {@linkcode commandOf}
- * produces the same scenario.
- */
-export function scenarioOf(settings: Settings): RobotScenario {
-  const { seed, robots, words, quietMs, loss, duplicate, delayMs } = settings;
-  const network = networkRules({ loss: loss / 100, duplicate: duplicate / 100, delayMs });
-  const rules = [...network, ...faultRules(settings)];
-  const protocol = protocolOf(settings);
-  const topology = topologyOf(settings);
-  const scenario = {
-    ...DEFAULT_SCENARIO,
-    seed,
-    robots,
-    words,
-    copies: 1,
-    protocol,
-    ...(!isAntiEntropy(protocol) && { inboxMax: PROTOCOL_INBOX_MAX }),
-    ...(topology && { topology }),
-    quietMs,
-    plan: { rules },
-    ...(rules.length > 0 && { faultsMs: timeLimitMs(settings), heal: false }),
-  };
-  return { ...scenario, convergenceRoundsMax: roundsAllowed(scenario) };
-}
-
-/** Returns the command line that reproduces the run. */
-export function commandOf(settings: Settings): string {
-  const { seed, robots, words, quietMs, loss, duplicate, delayMs } = settings;
-  const faults = faultRules(settings);
-  const { faultsMs, protocol, topology } = scenarioOf(settings);
-  const args = settingArguments({
-    seed,
-    robots,
-    words,
-    copies: 1,
-    ...protocolSettings(protocol),
-    topology: topology && formatTopology(topology),
-    quietMs,
-    loss: loss / 100 || undefined,
-    duplicate: duplicate / 100 || undefined,
-    delayMs: delayMs || undefined,
-    faults: faults.length > 0 ? JSON.stringify({ rules: faults }) : undefined,
-    timeoutMs: faultsMs || undefined,
-  });
-  return shellCommand("npx hearsay sim", args);
-}
-
-function protocolOf(settings: Settings): ProtocolChoice {
-  const { parameters = {} } = BUILT_IN_PROTOCOLS[settings.protocol]!;
-  return chooseProtocol(settings.protocol, parametersOf(parameters, settings));
-}
-
-function topologyOf(settings: Settings): GeneratedTopology | undefined {
-  const { topology: name } = settings;
-  if (name === "complete") return undefined;
-  return { name, parameters: parametersOf(TOPOLOGY_DEFAULTS[name], settings) };
-}
-
-/** Returns the setting of each parameter that `defaults` names. */
-function parametersOf(defaults: object, settings: Settings): Record<string, number> {
-  return Object.fromEntries(Object.keys(defaults).map((name) => [name, settings[name as Numbers]]));
-}
-
-function faultRules(settings: Settings): Rule[] {
-  const { robots, faults } = settings;
-  const half = Array.from({ length: Math.floor(robots / 2) }, (_, robot) => robotName(robot));
-  return faults.map((fault): Rule => {
-    const { fromMs, toMs } = fault;
-    if (fault.kind === "cut") {
-      return {
-        kind: "partition",
-        groups: [half],
-        afterMs: fromMs,
-        ...(toMs !== undefined && { untilMs: toMs }),
-      };
-    }
-    return {
-      kind: "crash",
-      robots: [robotName(fault.robot)],
-      everyMs: CRASH_WINDOW_MS,
-      // A crash rule always restarts the robot, so schedule that for after the time limit.
-      downMs: (toMs ?? timeLimitMs(settings) + 1) - fromMs,
-      afterMs: fromMs,
-      untilMs: fromMs + CRASH_WINDOW_MS,
-    };
-  });
-}
-
-function timeLimitMs(settings: Settings): number {
-  const { faults, robots, seed } = settings;
-  const limitMs =
-    Math.max(0, ...faults.map(({ fromMs, toMs }) => toMs ?? fromMs)) + CONVERGENCE_MS_MAX;
-  const graph = buildGraph(topologyOf(settings), robots, seed);
-  if (graph === undefined) return limitMs;
-  const degrees = Array.from({ length: robots }, (_, robot) => graph.degree(robot));
-  return limitMs + HOP_MS * (Math.max(...graph.distancesFrom(0)) + Math.max(...degrees));
 }
 
 /**
@@ -301,7 +214,7 @@ function matches(
 
 /** Serializes settings as a URL fragment, without the `#`. Omits those that have no effect. */
 export function toFragment(settings: Settings): string {
-  const { faults, ...rest } = settings;
+  const { faults, parameters, ...rest } = settings;
   const plain = Object.entries(rest)
     .filter(([name]) => hasEffect(name, settings))
     .map(([name, value]) => [name, String(value)]);
@@ -309,7 +222,8 @@ export function toFragment(settings: Settings): string {
     const target = fault.kind === "kill" ? `${robotName(fault.robot)}:` : "";
     return [fault.kind, `${target}${fault.fromMs}-${fault.toMs ?? ""}`];
   });
-  return new URLSearchParams([...plain, ...faultParams] as [string, string][]).toString();
+  const given = Object.entries(parameters).map(([name, value]) => [PARAMETER_PREFIX + name, value]);
+  return new URLSearchParams([...plain, ...given, ...faultParams] as [string, string][]).toString();
 }
 
 /** Parses a URL fragment. Missing, invalid and unused values fall back to the defaults. */
@@ -325,9 +239,16 @@ export function parseFragment(fragment: string): Settings {
   const robots = number("robots");
   const faults = [...params].flatMap(([name, value]) => parseFault(name, value, robots) ?? []);
   const protocol =
-    SPREADING_PROTOCOL_NAMES.find((each) => each === params.get("protocol")) ??
-    DEFAULT_PROTOCOL.name;
+    PROTOCOL_NAMES.find((each) => each === params.get("protocol")) ?? DEFAULT_PROTOCOL.name;
   const topology = TOPOLOGIES.find((each) => each === params.get("topology")) ?? "complete";
+  const parameters = [...params]
+    .filter(([name, value]) => name.startsWith(PARAMETER_PREFIX) && value !== "")
+    .map(([name, value]) => [name.slice(PARAMETER_PREFIX.length), value] as const);
+  const publishEveryMs =
+    number("publishEveryMs") || (needsStream({ name: protocol }) ? PUBLISH_STEP_MS : 0);
+  // The text of the lesson is true only of anti-entropy that spreads a secret on the complete graph.
+  const fitsLesson =
+    protocol === DEFAULT_PROTOCOL.name && topology === "complete" && publishEveryMs === 0;
   const settings: Settings = {
     ...DEFAULT_SETTINGS,
     ...Object.fromEntries(Object.keys(LIMITS).map((name) => [name, number(name as Numbers)])),
@@ -335,8 +256,10 @@ export function parseFragment(fragment: string): Settings {
     protocol,
     topology,
     exchange: exchange ?? DEFAULT_SETTINGS.exchange,
-    // The text of the lesson is true only of anti-entropy on the complete graph.
-    lesson: protocol === DEFAULT_PROTOCOL.name && topology === "complete" ? number("lesson") : 0,
+    isEditing: params.get("isEditing") === "true",
+    parameters: Object.fromEntries(parameters),
+    publishEveryMs,
+    lesson: fitsLesson ? number("lesson") : 0,
     faults: faults.slice(0, FAULTS_MAX),
   };
   const unused = Object.entries(DEFAULT_SETTINGS).filter(([name]) => !hasEffect(name, settings));

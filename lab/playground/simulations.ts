@@ -37,16 +37,22 @@ export class Simulations {
       if (this.#latest !== request) return;
       this.#setStatus("Simulating…", true);
       if (this.#sent === request) return;
-      this.#worker.terminate();
-      this.#worker = this.#newWorker();
+      this.#replaceWorker();
       this.#send(request);
     }, BUSY_DELAY_MS);
   }
 
-  /** Discards the result of the latest request. */
+  /** Ends the simulation in progress, even in an endless loop, and discards its result. */
   cancel(): void {
+    if (this.#sent !== undefined) this.#replaceWorker();
     this.#latest = undefined;
     this.#setStatus("", false);
+  }
+
+  #replaceWorker(): void {
+    this.#worker.terminate();
+    this.#worker = this.#newWorker();
+    this.#sent = undefined;
   }
 
   #send(request: PlaygroundRequest): void {
@@ -59,6 +65,8 @@ export class Simulations {
     worker.addEventListener("message", ({ data }: MessageEvent<PlaygroundResult>) => {
       if (worker !== this.#worker) return;
       const isLatest = this.#sent === this.#latest;
+      // A draft may have changed built-in objects, which must not affect the next run.
+      if (this.#sent?.draft !== undefined) this.#replaceWorker();
       this.#sent = undefined;
       if (this.#latest === undefined) return;
       if (!isLatest) return this.#send(this.#latest);
@@ -67,15 +75,16 @@ export class Simulations {
       this.#done(data);
     });
     worker.addEventListener("error", ({ message }) => {
-      this.#sent = undefined;
-      this.#latest = undefined;
-      this.#setStatus(`Simulation failed: ${message}`, false);
+      if (worker !== this.#worker) return;
+      this.cancel();
+      this.#done({ kind: "problem", plans: [], text: `Simulation failed: ${message}` });
     });
     return worker;
   }
 
   #setStatus(text: string, isBusy: boolean): void {
     find("#status").textContent = text;
+    find("#stop", HTMLButtonElement).disabled = !isBusy;
     find("#rings").setAttribute("aria-busy", String(isBusy));
   }
 }

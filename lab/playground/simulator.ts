@@ -4,6 +4,8 @@
  *
  * @module
  */
+import { InvalidValueError } from "../../lib/errors.ts";
+import { hasWinner, type ProtocolModule } from "../../robots/protocols/choice.ts";
 import { formatThousands } from "../../lib/format.ts";
 import { ProtocolError } from "../../robots/protocols/runner.ts";
 import { knownWordsOf } from "../../ui/web/client/word_spread.ts";
@@ -15,13 +17,17 @@ import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
 import { simulate } from "../simulator/simulate.ts";
 import type { RunBlock, RunMetadata } from "../../ui/web/client/run.ts";
+import { compileDraft } from "./compile_draft.ts";
+import { hiddenKindsOf } from "./lesson.ts";
+import { planOf, type PlaygroundPlan, protocolOf } from "./plan.ts";
+import { fileNameOf, type Settings, variantsOf } from "./settings.ts";
 
-const TOO_LARGE = `This run is too large for the playground: it has more than ${formatThousands(RECORDED_EVENTS_MAX)} messages and ticks. Choose fewer robots or words, or run it in a terminal.`;
+const TOO_LARGE = `it is too large for the playground, with more than ${formatThousands(RECORDED_EVENTS_MAX)} messages and ticks; choose fewer robots or words, or run it in a terminal`;
 
 export interface PlaygroundRequest {
-  readonly scenarios: readonly RobotScenario[];
-  /** Kinds of steps to leave out of the recordings. */
-  readonly hiddenKinds: readonly SimulationStep["kind"][];
+  readonly settings: Settings;
+  /** The editor's text, if it is open. */
+  readonly draft: string | undefined;
 }
 
 export interface SimulatedRun {
@@ -32,30 +38,43 @@ export interface SimulatedRun {
   readonly knownWords: readonly KnownWordsRecord[];
 }
 
-export type PlaygroundResult =
+/** The runs or their problem. `plans` is empty if the protocol or the settings are unusable. */
+export type PlaygroundResult = { readonly plans: readonly PlaygroundPlan[] } & (
   | { readonly kind: "runs"; readonly runs: readonly SimulatedRun[] }
-  | { readonly kind: "problem"; readonly text: string };
+  | { readonly kind: "problem"; readonly text: string }
+);
 
-/** Simulates the scenarios sent by the page and posts the recordings back. */
+/** Simulates the settings sent by the page and posts the recordings back. */
 self.addEventListener("message", ({ data }: MessageEvent<PlaygroundRequest>) => {
   self.postMessage(recordRuns(data), { transfer: [] });
 });
 
-function recordRuns({ scenarios, hiddenKinds }: PlaygroundRequest): PlaygroundResult {
-  const runs: SimulatedRun[] = [];
-  for (const scenario of scenarios) {
-    const run = recordRun(scenario, hiddenKinds);
-    if (typeof run === "string") return { kind: "problem", text: run };
-    runs.push(run);
+function recordRuns({ settings, draft }: PlaygroundRequest): PlaygroundResult {
+  let plans: PlaygroundPlan[] = [];
+  let operation = "load the protocol";
+  try {
+    const module =
+      draft === undefined ? undefined : compileDraft(fileNameOf(settings.protocol), draft);
+    const variants = variantsOf(settings);
+    const protocols = variants.map((variant) => protocolOf(variant, module));
+    operation = "use these settings";
+    plans = variants.map((variant, i) => planOf(variant, protocols[i]));
+    operation = "finish this run";
+    const hiddenKinds = hiddenKindsOf(settings.lesson);
+    const runs = plans.map(({ scenario }) => recordRun(scenario, module, hiddenKinds));
+    return { kind: "runs", plans, runs };
+  } catch (error) {
+    if (!(error instanceof InvalidValueError || error instanceof ProtocolError)) throw error;
+    return { kind: "problem", plans, text: `Cannot ${operation}: ${error.message}.` };
   }
-  return { kind: "runs", runs };
 }
 
-/** Simulates and records a scenario. Returns the reason if that is impossible. */
+/** Simulates a scenario, and records all steps except those of `hiddenKinds`. */
 function recordRun(
   scenario: RobotScenario,
-  hiddenKinds: PlaygroundRequest["hiddenKinds"],
-): SimulatedRun | string {
+  protocolModule: ProtocolModule | undefined,
+  hiddenKinds: readonly SimulationStep["kind"][],
+): SimulatedRun {
   const blocks: RunBlock[] = [];
   const recording = new RunRecording(scenario, (block) => blocks.push(block));
   const recorder: Recorder = (step) => {
@@ -63,14 +82,14 @@ function recordRun(
     if (recording.isTruncated) throw new Error(TOO_LARGE);
   };
   try {
-    const outcome = simulate(scenario, { recorder, checked: false });
+    // The checkers take time, so they run only where they can change how the run ends.
+    const checked = protocolModule !== undefined || !hasWinner(scenario);
+    const outcome = simulate(scenario, { recorder, protocolModule, checked });
     recording.end();
     const knownWords = knownWordsOf(recording.learnings, scenario.words);
     return { metadata: buildRunMetadata(scenario, outcome.virtualMs), blocks, outcome, knownWords };
   } catch (error) {
     // The engine may have wrapped the recorder's error as a failure of the protocol.
-    if (recording.isTruncated) return TOO_LARGE;
-    if (error instanceof ProtocolError) return `Cannot finish this run: ${error.message}.`;
-    throw error;
+    throw recording.isTruncated ? new InvalidValueError(TOO_LARGE) : error;
   }
 }

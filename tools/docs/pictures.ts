@@ -12,6 +12,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { protocolSources } from "../../lab/playground/page.ts";
 import { eventually } from "../../test/support/eventually.ts";
 import { startChromium } from "../chromium.ts";
 import { captureChat, captureRun, captureStatusPages } from "./live_pictures.ts";
@@ -26,6 +27,8 @@ interface Picture {
   readonly round: number;
   readonly height: number;
   readonly isDark?: true;
+  /** Text to run in the playground's editor. */
+  readonly draft?: string;
 }
 
 const WIDTH = 1200;
@@ -57,13 +60,20 @@ try {
     },
     {
       file: "topology.png",
-      url: `${playground.href}#topology=small-world&rewire=0.2&protocol=rumor&k=4&fanout=2&robots=40&seed=1`,
+      url: `${playground.href}#topology=small-world&rewire=0.2&protocol=rumor&protocol.k=4&protocol.fanout=2&robots=40&seed=1`,
       round: 3,
       height: 1180,
     },
+    {
+      file: "editor.png",
+      url: `${playground.href}#protocol=push-sum&isEditing=true`,
+      round: 3,
+      height: 850,
+      draft: protocolSources()["push-sum"]!.replace("weight < WEIGHT_MIN", "robot.random() < 0.5"),
+    },
     { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 1630 },
   ];
-  for (const { file, url, round, height, isDark } of pictures) {
+  for (const { file, url, round, height, isDark, draft } of pictures) {
     const colorScheme = isDark === undefined ? "light" : "dark";
     const page = await browser.newPage({
       viewport: { width: WIDTH, height },
@@ -72,9 +82,16 @@ try {
     });
     await page.goto(url);
     await eventually(async () => (await page.textContent("#rings")) !== "");
+    if (draft !== undefined) {
+      await page.press(".cm-content", "ControlOrMeta+a");
+      await page.keyboard.insertText(draft);
+      await page.click("#run");
+      await page.getByText("previous run").waitFor();
+      await page.locator(".cm-line", { hasText: "robot.random()" }).scrollIntoViewIfNeeded();
+    }
     // Stepping pauses playback, whether or not the page started it.
     await page.click("#back");
-    await page.evaluate("document.activeElement.blur()");
+    await page.evaluate("document.activeElement.blur(); scrollTo(0, 0)");
     await page.keyboard.press("Home");
     for (let i = 0; i < round; i++) await page.keyboard.press("PageDown");
     await page.evaluate(

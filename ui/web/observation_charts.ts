@@ -1,6 +1,7 @@
 /**
  * Renders the small charts of a run that has no winner: one for each of an observer's numbers, or the
- * coverage of a stream. Reports and the live page share this markup, which needs no script.
+ * coverage of a stream. Reports, the live page and the playground share this markup, which
+ * needs no script.
  *
  * @module
  */
@@ -21,8 +22,16 @@ const STEPS_MAX = 5;
 
 const ROUND_LABEL = "round";
 
-/** Renders the last round's values, and their curves. Rounds with missing reports are shaded. */
-export function observationCharts(sketch: CurveSketch, notes: readonly string[] = []): Html {
+/**
+ * Renders the last round's values, and their curves. Rounds with missing reports are shaded.
+ *
+ * @param previous The curves of another run, which are drawn on the same axes.
+ */
+export function observationCharts(
+  sketch: CurveSketch,
+  notes: readonly string[] = [],
+  previous?: CurveSketch,
+): Html {
   const { last, names, markedCount } = sketch;
   if (last === undefined) return html`<p class="hint">No round has been observed.</p>`;
   const { round, timeMs, robotsUp, missingReports } = last;
@@ -35,15 +44,18 @@ export function observationCharts(sketch: CurveSketch, notes: readonly string[] 
       ${names.size === 0 && "The observer has returned no numbers."}
       ${markedCount > 0 && html`<mark>Reports were missing in ${pluralize(markedCount, "shaded round")}${including}.</mark>`}
     </p>
-    <div class="curves">${[...names].map((name) => chart(sketch, name))}</div>
+    <div class="curves">${[...names].map((name) => chart(sketch, name, previous))}</div>
     ${notes.map((note) => html`<p>Note: ${note}</p>`)}`;
 }
 
 /** Draws the delivered fraction against a word's age, given the age at which it reached each percent. */
-export function coverageByAgeChart(agesMs: readonly number[]): Html {
+export function coverageByAgeChart(
+  agesMs: readonly number[],
+  previousMs?: readonly number[],
+): Html {
   const { right, top, bottom } = PLOT;
   const left = 12 + CHARACTER_WIDTH * "100%".length;
-  const axis = valueAxis("", agesMs, false, STEPS_MAX);
+  const axis = valueAxis("", [...agesMs, ...(previousMs ?? [])], false, STEPS_MAX);
   const xOf = (ageMs: number): number => tenths(left + axisFraction(axis, ageMs) * (right - left));
   const yOf = (percent: number): number => tenths(bottom - (percent / 100) * (bottom - top));
   const rows = [0, 25, 50, 75, 100].map(
@@ -60,7 +72,10 @@ export function coverageByAgeChart(agesMs: readonly number[]): Html {
     ([ageMs, text]) =>
       html`<text x="${xOf(ageMs)}" y="${HEIGHT - 5}" text-anchor="middle">${text}</text>`,
   );
-  const steps = agesMs.map((ageMs, i) => `H${xOf(ageMs)}V${yOf(i + 1)}`);
+  const lineOf = (curveMs: readonly number[]): string => {
+    const steps = curveMs.map((ageMs, i) => `H${xOf(ageMs)}V${yOf(i + 1)}`);
+    return `M${left} ${bottom}${steps.join("")}H${right}`;
+  };
   const reach =
     agesMs.length > 0
       ? `${agesMs.length}% within ${formatDuration(agesMs.at(-1)!)}`
@@ -68,23 +83,26 @@ export function coverageByAgeChart(agesMs: readonly number[]): Html {
   return html`<figure>
     <figcaption>Delivered, against the age of the word (ms)</figcaption>
     <svg class="chart" viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="Delivered: ${reach}">
-      ${rows} ${columns}
-      <path class="trend" d="M${left} ${bottom}${steps}H${right}" />
+      ${rows} ${columns} ${previousMs && html`<path class="previous" d="${lineOf(previousMs)}" />`}
+      <path class="trend" d="${lineOf(agesMs)}" />
     </svg>
   </figure>`;
 }
 
-function chart(sketch: CurveSketch, name: string): Html {
+function chart(sketch: CurveSketch, name: string, previous?: CurveSketch): Html {
   const { right, top, bottom } = PLOT;
   const { stretches } = sketch;
   const last = sketch.last!;
   const values = sketch.keptValues(name);
-  const axis = fittedAxis(name, values, { stepsMax: STEPS_MAX });
+  const axis = fittedAxis(name, [...values, ...(previous?.keptValues(name) ?? [])], {
+    stepsMax: STEPS_MAX,
+  });
   const left =
     12 +
     CHARACTER_WIDTH * Math.max(ROUND_LABEL.length, ...axis.ticks.map(([, text]) => text.length));
   const { firstRound } = stretches[0]!;
-  const rounds = Math.max(1, last.round - firstRound);
+  const lastRound = Math.max(last.round, previous?.last?.round ?? 0);
+  const rounds = Math.max(1, lastRound - firstRound);
   const xOf = (round: number): number =>
     tenths(left + ((round - firstRound) / rounds) * (right - left));
   const yOf = (value: number): number =>
@@ -105,10 +123,10 @@ function chart(sketch: CurveSketch, name: string): Html {
         >${text}</text
       >`;
   });
-  const labelWidth = CHARACTER_WIDTH * (formatThousands(last.round).length + 2);
+  const labelWidth = CHARACTER_WIDTH * (formatThousands(lastRound).length + 2);
   const step = niceStep(Math.max(1, rounds / Math.min(STEPS_MAX, (right - left) / labelWidth)));
   const columns: Html[] = [];
-  for (let round = Math.ceil(firstRound / step) * step; round <= last.round; round += step)
+  for (let round = Math.ceil(firstRound / step) * step; round <= lastRound; round += step)
     columns.push(
       html`<text x="${xOf(round)}" y="${HEIGHT - 5}" text-anchor="middle"
         >${formatThousands(round)}</text
@@ -123,11 +141,12 @@ function chart(sketch: CurveSketch, name: string): Html {
     return `M${from} ${top}H${Math.max(to, from + 2)}V${bottom}H${from}z`;
   });
   // Rounds without a value leave a gap, and a value between two gaps is drawn as a dot.
-  const line = stretches.map(({ extremes }, i) => {
-    const points = extremes.get(name)?.map(([round, value]) => `${xOf(round)} ${yOf(value)}`);
-    if (points === undefined) return "";
-    return `${stretches[i - 1]?.extremes.has(name) ? "" : `M${points[0]}`}L${points.join("L")}`;
-  });
+  const lineOf = (curve: CurveSketch): string[] =>
+    curve.stretches.map(({ extremes }, i) => {
+      const points = extremes.get(name)?.map(([round, value]) => `${xOf(round)} ${yOf(value)}`);
+      if (points === undefined) return "";
+      return `${curve.stretches[i - 1]?.extremes.has(name) ? "" : `M${points[0]}`}L${points.join("L")}`;
+    });
   const dots = stretches.flatMap(({ extremes }, i) =>
     [i - 1, i + 1].some((j) => stretches[j]?.extremes.has(name)) ? [] : (extremes.get(name) ?? []),
   );
@@ -149,7 +168,8 @@ function chart(sketch: CurveSketch, name: string): Html {
       <path class="marked" d="${bands}" />
       ${rows} ${columns}
       <text x="0" y="${HEIGHT - 5}">${ROUND_LABEL}</text>
-      <path class="trend" d="${line}" />
+      ${previous && html`<path class="previous" d="${lineOf(previous)}" />`}
+      <path class="trend" d="${lineOf(sketch)}" />
       ${dots.map(([x, y]) => html`<circle cx="${xOf(x)}" cy="${yOf(y)}" r="2.5" />`)}
     </svg>
   </figure>`;

@@ -90,7 +90,8 @@ export async function bundleScript(
     // then fail in the browser.
     onLog: (level, log, handle) => handle(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),
   });
-  const code = output[0].code + licenseComments(output[0].moduleIds);
+  // Acorn has "<!--" in a regular expression. The escape means the same there, but not to HTML.
+  const code = output[0].code.replaceAll("<!--", "<!\\x2d-") + licenseComments(output[0].moduleIds);
   if (/<\/script|<!--/i.test(code)) {
     throw new Error(`cannot inline ${entry}: the bundle contains "</script" or "<!--"`);
   }

@@ -62,19 +62,21 @@ const WINNER_LEGEND = [
   legendEntry(14, `${ROBOT}<circle class="winner" cx="7" cy="7" r="6"/>`, "winner"),
 ].join("");
 
+interface RunKind {
+  readonly roundS?: number;
+  readonly gossip?: { readonly stream?: unknown };
+  readonly observed?: unknown;
+}
+
+/** Returns the markup of the legend entries that apply to a run. */
+export function legendEntries(run: RunKind): string {
+  return run.gossip === undefined
+    ? ACTIVITY_LEGEND + COMMON_LEGEND + (run.observed ? CRASHED_LEGEND : "")
+    : WORD_LEGEND + COMMON_LEGEND + CRASHED_LEGEND + (run.gossip.stream ? "" : WINNER_LEGEND);
+}
+
 /** Returns the player's markup. `run` determines the speed units and legend entries. */
-export function playerElements(
-  run: {
-    readonly roundS?: number;
-    readonly gossip?: { readonly stream?: unknown };
-    readonly observed?: unknown;
-  },
-  noun: "robot" | "node" = "robot",
-): Html {
-  const legend =
-    run.gossip === undefined
-      ? ACTIVITY_LEGEND + COMMON_LEGEND + (run.observed ? CRASHED_LEGEND : "")
-      : WORD_LEGEND + COMMON_LEGEND + CRASHED_LEGEND + (run.gossip.stream ? "" : WINNER_LEGEND);
+export function playerElements(run: RunKind, noun: "robot" | "node" = "robot"): Html {
   return markup(`<section class="player" aria-label="Player">
 <div id="rings" data-noun="${noun}"></div>
 <p id="about" class="hint" aria-live="polite"></p>
@@ -88,7 +90,7 @@ export function playerElements(
 </div>
 <canvas id="axis" tabindex="0" role="slider" aria-label="Time" aria-valuemin="0" aria-valuenow="0"></canvas>
 <p id="bands" class="hint" hidden>The same shares over time, in the colors of the bars: the stronger the color, the more a robot knows. Drag along the chart to see the numbers.</p>
-<ul class="legend">${legend}</ul>
+<ul class="legend">${legendEntries(run)}</ul>
 </section>`);
 }
 

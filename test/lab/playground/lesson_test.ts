@@ -2,13 +2,9 @@
 import { describe, expect, it } from "vitest";
 
 import { RunRecording } from "../../../lab/replay/run_recording.ts";
+import { planOf } from "../../../lab/playground/plan.ts";
 import { LESSON, presetOf } from "../../../lab/playground/lesson.ts";
-import {
-  parseFragment,
-  scenarioOf,
-  type Settings,
-  variantsOf,
-} from "../../../lab/playground/settings.ts";
+import { parseFragment, type Settings, variantsOf } from "../../../lab/playground/settings.ts";
 import type { SimulationOutcome } from "../../../lib/simulation/outcome.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import { type Knowledge, Robots } from "../../../ui/web/client/robots.ts";
@@ -18,7 +14,7 @@ interface Played extends SimulationOutcome {
 }
 
 function play(settings: Settings, variant = 0): Played {
-  const scenario = scenarioOf(variantsOf(settings)[variant]!);
+  const { scenario } = planOf(variantsOf(settings)[variant]!);
   const robots = new Robots(scenario.robots, scenario.words);
   const recording = new RunRecording(scenario, (block) => robots.add(block.robots));
   const outcome = simulate(scenario, { recorder: recording.step });

@@ -4,18 +4,23 @@
  */
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import type { Browser, Page } from "playwright-core";
-import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
+import { protocolSources } from "../../../lab/playground/page.ts";
 import { openWatched, startChromium, type WatchedPage } from "../../../tools/chromium.ts";
 import { buildPlayground } from "../../../tools/docs/playground.ts";
 import { MANIFEST } from "../../../tools/entries.ts";
 import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
+import { redisUrl } from "../../support/redis.ts";
 import { requires } from "../../support/requirements.ts";
 import { byTier, LONG } from "../../support/runs.ts";
 
@@ -39,8 +44,10 @@ interface SimReport {
 
 let browser: Browser;
 let pageUrl: string;
+/** The directory of the page and its downloads, in which the commands run. */
+let directory: string;
 beforeAll(async () => {
-  const directory = mkdtempSync(join(tmpdir(), "hearsay-playground-"));
+  directory = mkdtempSync(join(tmpdir(), "hearsay-playground-"));
   const file = join(directory, "playground.html");
   writeFileSync(file, await buildPlayground());
   pageUrl = pathToFileURL(file).href;
@@ -67,9 +74,9 @@ async function pauseAtStart(page: Page): Promise<void> {
 
 /** Uses a shell to run a command copied from the page. */
 async function runInShell(command: string): Promise<SimReport> {
-  const line = command.replace(/^npx hearsay/, '"$NODE" bin/hearsay.mjs');
-  const env = { ...process.env, NODE: process.execPath };
-  const options = { cwd: ROOT, env };
+  const line = command.replace(/^npx hearsay/, '"$NODE" "$ROOT/bin/hearsay.mjs"');
+  const env = { ...process.env, NODE: process.execPath, ROOT };
+  const options = { cwd: directory, env };
   // A run that does not converge exits with code 3.
   const { stdout } = await promisify(execFile)(
     "sh",
@@ -79,18 +86,43 @@ async function runInShell(command: string): Promise<SimReport> {
   return JSON.parse(stdout) as SimReport;
 }
 
+const SOURCES = protocolSources();
+const PUSH_SUM = SOURCES["push-sum"]!;
+const EDITING = "protocol=push-sum&isEditing=true";
+
+async function runDraft(page: Page, text: string): Promise<void> {
+  await page.press(".cm-content", "ControlOrMeta+a");
+  await page.keyboard.insertText(text);
+  await page.keyboard.press("ControlOrMeta+Enter");
+}
+
+async function expectText(page: Page, selector: string, hasText: string | RegExp): Promise<void> {
+  await page.locator(selector, { hasText }).waitFor();
+}
+
+/** Downloads the editor's file, and checks that the page's command gives the page's trace. */
+async function expectDownloadRepeats(page: Page): Promise<void> {
+  const [download] = await Promise.all([
+    page.waitForEvent("download"),
+    page.press("#download", "Enter"),
+  ]);
+  await download.saveAs(join(directory, download.suggestedFilename()));
+  const { traceHash } = await runInShell((await page.textContent("#command"))!);
+  expect(await page.textContent("#trace")).toBe(`trace ${traceHash}`);
+}
+
 describe("playground", () => {
   for (const [rows, tier] of byTier(
     [
       "seed=it's&robots=20&words=9&fanout=2&exchange=pull&loss=30&duplicate=20&delayMs=35",
       "robots=12&words=3&cut=100-700&kill=r3:150-400&kill=r9:200-&exchange=push&delayMs=0",
-      "protocol=rumor&k=6&fanout=2&topology=small-world&degree=6&rewire=0.25&robots=20&words=3",
+      "protocol=rumor&protocol.k=6&protocol.fanout=2&topology=small-world&degree=6&rewire=0.25&robots=20&words=3",
     ],
     [
       "seed=7",
       "topology=line&robots=100&exchange=push",
       "topology=tree&children=3&robots=20&exchange=pull&cut=100-400&kill=r2:50-300",
-      "protocol=plumtree&graftAfterMs=200&topology=scale-free&links=3&robots=40&delayMs=0",
+      "protocol=plumtree&protocol.graftAfterMs=200&topology=scale-free&links=3&robots=40&delayMs=0",
       "robots=20&loss=90",
       "robots=300&words=2&seed=3&loss=10",
       "robots=20&words=20&exchange=pull&loss=10&cut=100-400",
@@ -121,15 +153,15 @@ describe("playground", () => {
   it("shows only the controls with an effect, and explains an impossible graph and a die-out", async () => {
     const { page, errors } = await open("robots=5");
     const shown = (): Promise<unknown> =>
-      page.evaluate(`[...document.querySelectorAll("#exchange, #fanout, #k, #graftAfterMs, #degree, #rewire")]
-        .filter((each) => each.checkVisibility()).map((each) => each.id).join()`);
+      page.evaluate(`[...document.querySelectorAll("#exchange, #fanout, #parameters input, #degree, #rewire")]
+        .filter((each) => each.checkVisibility()).map((each) => each.id || each.name).join()`);
     expect(await shown()).toBe("exchange,fanout");
     await page.selectOption("#protocol", "rumor");
     await page.selectOption("#topology", "random-regular");
-    expect(await shown()).toBe("degree,k,fanout");
+    await eventually(async () => (await shown()) === "degree,k,fanout");
     await page.fill("#degree", "3");
-    expect(await page.textContent("#problem")).toBe(
-      "Cannot use the topology random-regular: an odd degree needs an even number of robots, got 5.",
+    expect(await page.textContent("#problem:not(:empty)")).toBe(
+      "Cannot use these settings: in the topology random-regular, an odd degree needs an even number of robots, got 5.",
     );
     expect(await page.isVisible("#rings")).toBe(false);
     await page.evaluate('location.hash = "protocol=flood&topology=line&cut=0-"');
@@ -356,4 +388,155 @@ describe("playground", () => {
       expect(errors).toEqual([]);
     },
   );
+});
+
+describe("playground editor", () => {
+  it("a change to push-sum by keyboard changes its curve, and the download has the same trace", async () => {
+    const { page, errors } = await open("protocol=push-sum");
+    const { keyboard } = page;
+    await pauseAtStart(page);
+    const curve = await page.getAttribute("#curves .trend", "d");
+    const trace = await page.textContent("#trace");
+    await page.press("#edit", "Enter");
+    await expectText(page, "#command", "push_sum.ts");
+    expect(await page.textContent("#trace")).toBe(trace);
+    await keyboard.press("ControlOrMeta+a");
+    await keyboard.insertText(PUSH_SUM.replace("weight < WEIGHT_MIN", "robot.random() < SKIP"));
+    await keyboard.type("const SKIP = 0.5;");
+    await keyboard.press("Tab");
+    expect(await page.evaluate("document.activeElement.id")).toBe("run");
+    await keyboard.press("Enter");
+    await expectText(page, "#curves", "previous run");
+    expect(await page.getAttribute("#curves .trend", "d")).not.toBe(curve);
+    expect(await page.textContent("#trace")).not.toBe(trace);
+    await expectDownloadRepeats(page);
+    expect(page.url()).not.toContain("SKIP");
+    for (const colorScheme of ["light", "dark"] as const) {
+      await page.emulateMedia({ colorScheme });
+      await expectAccessible(page);
+    }
+    await expectFitsWithWideFont(page);
+    expect(errors).toEqual([]);
+  });
+
+  it("runs a stream with crashes and a changed parameter as the command does", async () => {
+    const { page, errors } = await open("protocol=gossipsub&isEditing=true&words=5&crash=20");
+    await pauseAtStart(page);
+    await page.getByLabel("D", { exact: true }).fill("3");
+    await page.keyboard.press("Enter");
+    await expectText(page, "#setup", "gossipsub.ts:D=3");
+    await expectText(page, "#curves", "Delivered: 100% (35 of 35)");
+    await expectDownloadRepeats(page);
+    expect(errors).toEqual([]);
+  });
+
+  it.each(Object.keys(SOURCES))("the download of %s runs on real robots", LONG, async (name) => {
+    const { page } = await open(`protocol=${name}&isEditing=true&robots=2`);
+    await pauseAtStart(page);
+    await expectDownloadRepeats(page);
+    const command = `${await page.textContent("#real-command")} --redis ${redisUrl()}`;
+    expect((await runInShell(command)).messages.sent).toBeGreaterThan(0);
+  });
+
+  it("marks the line of an error in the syntax, the top level, a handler and an observer", async () => {
+    const { page, errors } = await open(EDITING);
+    await pauseAtStart(page);
+    for (const [original, wrong] of [
+      ["let lowest = Infinity;", "let lowest = ;"],
+      ["1e-300", "Math.random()"],
+      ["sum += data[0]", 'robot.send(99, "half")'],
+      ["started.add(id)", "started.push(id)"],
+    ] as const) {
+      await runDraft(page, PUSH_SUM.replace(original, wrong));
+      const line = PUSH_SUM.split("\n").findIndex((text) => text.includes(original)) + 1;
+      await expectText(page, "#problem", `(push_sum.ts:${line})`);
+      await expectText(page, ".error-line", wrong);
+    }
+    expect(errors).toEqual([]);
+  });
+
+  it("stops an endless loop, and restores that draft after a reload without running it", async () => {
+    const { page, errors } = await open(EDITING);
+    for (const draft of [PUSH_SUM.replace("sum /= 2;", "for (;;);"), `for (;;);${PUSH_SUM}`]) {
+      await runDraft(page, draft);
+      await eventually(async () => (await page.isEnabled("#stop")) && page.workers().length === 1);
+      const closed = page.workers()[0]!.waitForEvent("close");
+      await page.click("#stop");
+      await expectText(page, "#problem", "Stopped");
+      await closed;
+    }
+    await page.reload();
+    await expectText(page, "#problem", "Your draft was restored");
+    await expectText(page, "#notice", "never carries code, so this is your own draft");
+    // Playwright dismisses a confirmation that has no listener.
+    await page.click("#restore");
+    await expectText(page, ".cm-content", "for (;;);");
+    page.on("dialog", (dialog) => void dialog.accept());
+    await page.click("#restore");
+    await expectText(page, "#result", "The observer was done");
+    await page.reload();
+    await expectText(page, "#notice", "never carries code, so this is the built-in source");
+    expect(errors).toEqual([]);
+  });
+
+  it("without storage, keeps a draft across protocols, the lesson and links, and warns before leaving", async () => {
+    const { page, errors } = await openWatched(browser);
+    await page.addInitScript(
+      'Object.defineProperty(window, "localStorage", { get() { throw new Error("denied"); } })',
+    );
+    await page.goto(`${pageUrl}#${EDITING}`);
+    await runDraft(page, "// mine");
+    await expectText(page, "#draft-status", "cannot save");
+    await page.selectOption("#protocol", "flood");
+    await expectText(page, ".cm-content", "Flooding");
+    await page.click("#step-next");
+    expect(await page.isVisible("#code")).toBe(false);
+    await page.evaluate(`location.hash = "${EDITING}"`);
+    await expectText(page, ".cm-content", "// mine");
+    const dialogs: string[] = [];
+    page.on("dialog", (dialog) => {
+      dialogs.push(dialog.type());
+      void dialog.accept();
+    });
+    await page.reload();
+    expect(dialogs).toEqual(["beforeunload"]);
+    expect(errors).toEqual([]);
+  });
+
+  it("follows the edits of a draft in another tab", async () => {
+    const context = await browser.newContext();
+    const pages = await Promise.all([context.newPage(), context.newPage()]);
+    for (const page of pages) await page.goto(`${pageUrl}#${EDITING}`);
+    await runDraft(pages[1], "// mine");
+    await expectText(pages[0], ".cm-content", "// mine");
+  });
+
+  it("a draft that obtains the real globals reaches neither the page, the network nor the next run", async () => {
+    let requests = 0;
+    const server = createServer((_, response) => response.end(`${++requests}`));
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => void server.close());
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const { page } = await open(EDITING);
+    for (const run of [1, 2]) {
+      await runDraft(
+        page,
+        `export default {
+          start: () => ({ report: () => 0 }),
+          observe: () => () => {
+            const real = (() => {}).constructor("return this")();
+            const request = new real.XMLHttpRequest();
+            try { request.open("GET", "${url}", false); request.send(); } catch {}
+            try { real.importScripts("${url}"); } catch {}
+            const note = "<b>${run}</b> " + typeof real.document + " " + real.leak;
+            real.leak = 1;
+            return { note, violation: "<b>broken</b>" };
+          },
+        };`,
+      );
+      await expectText(page, "#curves", `<b>${run}</b> undefined undefined`);
+    }
+    await expectText(page, "#result", "<b>broken</b>");
+    expect(requests).toBe(0);
+  });
 });

@@ -11,17 +11,16 @@ import {
   DEFAULT_SETTINGS,
   variantsOf,
   LIMITS,
-  scenarioOf,
   parseFragment,
   activeFault,
   toggleFault,
   TOPOLOGIES,
-  settingsProblem,
-  commandOf,
 } from "../../../lab/playground/settings.ts";
-import { tryParsePlan } from "../../../lib/faults/parse_plan.ts";
+import { planOf } from "../../../lab/playground/plan.ts";
+import { planSimulation } from "../../../lab/sweep/plan.ts";
+import { InvalidValueError } from "../../../lib/errors.ts";
 import { TOPOLOGY_DEFAULTS } from "../../../lib/gossip/topology.ts";
-import { BUILT_IN_PROTOCOLS, SPREADING_PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
+import { PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
 
 describe("URL fragment", () => {
   it.each(LESSON.map(({ title, settings }) => [title, settings] as const))(
@@ -32,7 +31,7 @@ describe("URL fragment", () => {
     },
   );
 
-  it("parseFragment() returns valid settings for any URL fragment", () => {
+  it("parseFragment() returns valid settings for any URL fragment, and sim plans the same scenario", () => {
     const name = fc.constantFrom(...Object.keys(DEFAULT_SETTINGS), "cut", "kill");
     const value = fc.oneof(
       fc.string(),
@@ -41,8 +40,13 @@ describe("URL fragment", () => {
     );
     const choices = fc.record(
       {
-        protocol: fc.constantFrom(...SPREADING_PROTOCOL_NAMES),
+        protocol: fc.constantFrom(...PROTOCOL_NAMES),
         topology: fc.constantFrom(...TOPOLOGIES),
+        publishEveryMs: fc.constantFrom("0", "200"),
+        crash: fc.constantFrom("0", "20", "90"),
+        crashAtMs: fc.constantFrom("0", "500"),
+        delayMs: fc.constantFrom("0", "5"),
+        kill: fc.constantFrom("r2:100-", "r1:0-300", "r2:10000-"),
       },
       { requiredKeys: [] },
     );
@@ -57,9 +61,14 @@ describe("URL fragment", () => {
           expect(given).toBeLessThanOrEqual(max);
         }
         expect(parseFragment(toFragment(settings))).toEqual(settings);
-        if (settingsProblem(settings) !== undefined) return;
         for (const variant of variantsOf(settings)) {
-          expect(tryParsePlan(scenarioOf(variant).plan)).toMatchObject({ ok: true });
+          try {
+            const { scenario, options } = planOf(variant);
+            expect(scenario).toEqual(planSimulation(options).series.base);
+          } catch (error) {
+            // The page may refuse the settings. If only the command does, that is a UserError.
+            if (!(error instanceof InvalidValueError)) throw error;
+          }
         }
       }),
     );
@@ -67,18 +76,15 @@ describe("URL fragment", () => {
 });
 
 describe("protocols and topologies", () => {
-  it("has a setting for every parameter, with the default of the command line", () => {
-    const protocols = SPREADING_PROTOCOL_NAMES.map(
-      (name) => BUILT_IN_PROTOCOLS[name]!.parameters ?? {},
-    );
-    for (const defaults of [...protocols, ...Object.values(TOPOLOGY_DEFAULTS)])
+  it("has a setting for every parameter of a topology, with the default of the command line", () => {
+    for (const defaults of Object.values(TOPOLOGY_DEFAULTS))
       expect(DEFAULT_SETTINGS).toMatchObject(defaults);
   });
 
   it("drops the lesson and the settings of anti-entropy for another protocol", () => {
     const settings = parseFragment("lesson=2&exchange=all&fanout=3&protocol=flood");
     expect(settings).toEqual({ ...DEFAULT_SETTINGS, protocol: "flood" });
-    expect(commandOf(variantsOf(settings)[0]!)).not.toMatch(/exchange|fanout/);
+    expect(planOf(settings).commands.simulated).not.toMatch(/exchange|fanout/);
   });
 });
 

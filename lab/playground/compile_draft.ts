@@ -1,0 +1,67 @@
+/**
+ * Compiles the editor's text under the same rules as a protocol file. Only the worker may import this
+ * module, so that a draft can neither block nor change the page.
+ *
+ * @module
+ */
+import { parse } from "@babel/parser";
+import { transform } from "sucrase";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { isObject } from "../../lib/json.ts";
+import type { ProtocolModule } from "../../robots/protocols/choice.ts";
+import { bindGlobals } from "../../robots/protocols/file_globals.ts";
+import { describeLoadError, toFunctionBody } from "../../robots/protocols/file_syntax.ts";
+
+/** The TypeScript syntax that Sucrase accepts but Node.js refuses, by the type of its node. */
+const UNSUPPORTED_SYNTAX = new Map<unknown, string>([
+  ["TSEnumDeclaration", "an enum"],
+  ["TSModuleDeclaration", "a namespace"],
+  ["TSTypeAssertion", "a type assertion in angle brackets"],
+  ["TSParameterProperty", "a parameter property"],
+  ["TSImportEqualsDeclaration", '"import ="'],
+  ["TSExportAssignment", '"export ="'],
+]);
+
+/**
+ * Compiles a protocol that is written in TypeScript, without running it.
+ *
+ * @param name The file name for error messages.
+ * @throws InvalidValueError with the reason and its line.
+ */
+export function compileDraft(name: string, text: string): ProtocolModule {
+  try {
+    const evaluate = bindGlobals(toFunctionBody(stripTypes(text)), console, (body, parameters) =>
+      // Unlike `new Function`, an indirect eval adds no lines before the body.
+      // oxlint-disable-next-line no-eval
+      globalThis.eval(`(function (${parameters.join()}) {${body}})\n//# sourceURL=${name}`),
+    );
+    // Any hash marks the protocol as a file. Only hosts and replay files compare its value.
+    return { name, sha256: "draft", evaluate };
+  } catch (error) {
+    throw new InvalidValueError(describeLoadError(error, name));
+  }
+}
+
+/** Removes the types and keeps the line numbers. Node's own stripper is too large for a page. */
+function stripTypes(text: string): string {
+  // Sucrase accepts malformed types, and blames any error in an arrow function on its first line.
+  checkErasable(parse(text, { sourceType: "module", plugins: ["typescript"] }).program);
+  const { code } = transform(text, {
+    transforms: ["typescript"],
+    disableESTransforms: true,
+    keepUnusedImports: true,
+  });
+  return code;
+}
+
+/** @throws Error with a position if the syntax tree needs more than the removal of types. */
+function checkErasable(node: unknown): void {
+  // A `declare` statement is removed as a whole, so its content does not matter.
+  if (!isObject(node) || !("type" in node) || node["declare"] === true) return;
+  const syntax = UNSUPPORTED_SYNTAX.get(node["type"]);
+  if (syntax !== undefined) {
+    const error = new Error(`${syntax} is not allowed, because Node.js only strips types`);
+    throw Object.assign(error, { loc: (node["loc"] as { start: unknown }).start });
+  }
+  for (const child of Object.values(node).flat()) checkErasable(child);
+}
