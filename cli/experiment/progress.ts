@@ -174,7 +174,7 @@ class QueueNotices {
         yield describeAnswer(worker);
     }
     for (const worker of earlier.values())
-      if ("jobs" in worker) yield `a worker on ${worker.hostName} has left`;
+      if ("threads" in worker) yield `a worker on ${worker.hostName} has left`;
     if (status.workers.length > 0 || status.isWaitingForRedis) {
       this.#noWorkerAtMs = performance.now() + NO_WORKER_NOTICE_MS;
     } else if (performance.now() >= this.#noWorkerAtMs) {
@@ -185,14 +185,14 @@ class QueueNotices {
 }
 
 function describeAnswer(worker: QueueStatus["workers"][number]): string {
-  return "jobs" in worker
-    ? `a worker on ${worker.hostName} has joined with ${pluralize(worker.jobs, "thread")}`
+  return "threads" in worker
+    ? `a worker on ${worker.hostName} has joined with ${pluralize(worker.threads, "thread")}`
     : `a worker on ${worker.hostName} cannot take part: ${worker.refusal}`;
 }
 
 function describeWorkers({ workers, isWaitingForRedis }: QueueStatus): string {
   if (isWaitingForRedis) return "waiting for Redis";
-  const count = workers.filter((worker) => "jobs" in worker).length;
+  const count = workers.filter((worker) => "threads" in worker).length;
   return count === 0 ? "no workers" : pluralize(count, "worker");
 }
 

@@ -64,14 +64,14 @@ runs to the queue. Exit codes: 0 stopped; 1 failure; 2 unusable arguments.`,
 }
 
 async function perform(flags: Flags): Promise<void> {
-  const { protocol: protocolPaths = [], jobs = availableParallelism(), hostName } = flags;
+  const { protocol: protocolPaths = [], jobs: threads = availableParallelism(), hostName } = flags;
   const logger = makeLogger(flags.logLevel, { host: hostName });
-  const worker = new QueueWorker({ protocolPaths, jobs, hostName, logger });
+  const worker = new QueueWorker({ protocolPaths, threads, hostName, logger });
   const interruption = new Interruption();
   try {
     const redis = await waitForRedis(flags.redis, logger, interruption.signal);
     if (redis === undefined) return;
-    logger.info({ event: "worker-ready", redis: redis.source, jobs });
+    logger.info({ event: "worker-ready", redis: redis.source, threads });
     await worker.run(redis.url, interruption.signal);
   } finally {
     interruption.dispose();
@@ -104,6 +104,7 @@ async function waitForRedis(
 
 function addProtocolPaths(text: string, earlier: readonly string[] = []): readonly string[] {
   const paths = existsSync(text) ? [text] : text.split(",").map((path) => path.trim());
+  if (paths.includes("")) throw new InvalidArgumentError("The list has an empty value.");
   if (paths.some((path) => PROTOCOL_NAMES.includes(path) || withoutParameters(path) !== path))
     throw new InvalidArgumentError(
       "Expected only files, because built-in protocols and parameters come from the experiment.",

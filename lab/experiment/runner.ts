@@ -13,8 +13,8 @@ import type { Combination, SimulatedCombination } from "./combination.ts";
 import { type ExperimentRow, failedRow, rowOf, type RowJournal, type RunBatch } from "./rows.ts";
 import { availableParallelism } from "node:os";
 
-/** The row of a run. */
-export interface FinishedRun extends ExperimentRow {
+/** A row as a runner returns it. */
+export interface TimedRow extends ExperimentRow {
   /** For a queued run, the time that it spent on its worker. The journal does not store it. */
   readonly durationMs?: number;
 }
@@ -24,7 +24,7 @@ export interface ExperimentRunner {
   /** Number of runs that may be in progress at once. */
   readonly jobs: number;
   /** Performs a run. Its failure is a row, not an error. */
-  run(combination: Combination, seed: number): Promise<FinishedRun>;
+  run(combination: Combination, seed: number): Promise<TimedRow>;
   /** Ends the runs that are in progress, and releases their resources. */
   stop(): Promise<void>;
 }

@@ -9,11 +9,12 @@ import { isDeepStrictEqual } from "node:util";
 import { VERSION } from "../../lib/platform/version.ts";
 import { PROTOCOL_NAMES, type ProtocolChoice } from "../../robots/protocols/choice.ts";
 import { loadProtocol, type ProtocolSource } from "../../robots/protocols/compile.ts";
+import { readProtocolFile } from "../../robots/protocols/read_file.ts";
 import type { SimulatedCombination } from "../experiment/combination.ts";
 import { SimulatedRunner } from "../experiment/runner.ts";
 import { bytesNeeded } from "../simulator/limits.ts";
 import { checkScenario } from "../sweep/plan.ts";
-import { decodeSettings, type ExperimentAnnouncement } from "./store.ts";
+import { ANNOUNCE_INTERVAL_MS, decodeSettings, type ExperimentAnnouncement } from "./store.ts";
 
 /** Number of hexadecimal digits of a hash in messages. */
 const HASH_DIGITS = 12;
@@ -24,10 +25,11 @@ const SHARE_TOLERANCE = 1e-9;
 /** The code and resources of a worker. */
 export interface WorkerResources {
   readonly codeHash: string;
-  readonly sources: readonly ProtocolSource[];
+  /** The protocol files that experiments may use. They are read again for each one. */
+  readonly protocolPaths: readonly string[];
   readonly memoryBytes: number;
-  /** Maximum number of runs at once. */
-  readonly jobs: number;
+  /** Maximum number of runs at once, over all experiments. */
+  readonly threads: number;
 }
 
 /** The validated combinations of an experiment, and the threads that simulate them. */
@@ -36,11 +38,15 @@ export interface AdmittedExperiment {
   readonly runner: SimulatedRunner;
 }
 
-/** @throws Error with the reason if the worker's code differs from the experiment's. */
-export function checkCode(
+/**
+ * Returns the worker's protocol files, if it has all the code of an experiment.
+ *
+ * @throws Error with the reason if it does not.
+ */
+export function readMatchingSources(
   experiment: ExperimentAnnouncement,
-  { codeHash, sources }: WorkerResources,
-): void {
+  { codeHash, protocolPaths }: WorkerResources,
+): ProtocolSource[] {
   if (experiment.codeHash !== codeHash) {
     const own = withHash({ name: VERSION, sha256: codeHash });
     const other = withHash({ name: experiment.version, sha256: experiment.codeHash });
@@ -48,10 +54,21 @@ export function checkCode(
       `the worker has hearsay ${own}, but the experiment has ${other}; use the same release or commit for both`,
     );
   }
+  const sources: ProtocolSource[] = [];
+  let readError: unknown;
+  for (const path of protocolPaths) {
+    try {
+      sources.push(readProtocolFile(path));
+    } catch (error) {
+      // A file that the user is editing must not block the experiments that do not need it.
+      readError ??= error;
+    }
+  }
   const missing = experiment.protocolFiles.find(
     ({ sha256 }) => !sources.some((source) => source.sha256 === sha256),
   );
-  if (missing === undefined) return;
+  if (missing === undefined) return sources;
+  if (readError !== undefined) throw readError;
   const remedy = process.env["HEARSAY_COMPOSE_PROJECT"]
     ? "set HEARSAY_PROTOCOL_FILE to that file, and start the workers with --force-recreate"
     : "copy that file to the worker, and name it in --protocol";
@@ -65,8 +82,11 @@ export function checkCode(
  *
  * @throws Error with the reason if they are invalid, or a run would not fit in memory.
  */
-export async function admit(json: string, resources: WorkerResources): Promise<AdmittedExperiment> {
-  const { sources, memoryBytes, jobs } = resources;
+export async function admit(
+  json: string,
+  sources: readonly ProtocolSource[],
+  { memoryBytes, threads }: WorkerResources,
+): Promise<AdmittedExperiment> {
   const { coverage, simulations } = decodeSettings(json);
   const combinations: SimulatedCombination[] = [];
   for (const { series, settings } of simulations) {
@@ -77,7 +97,7 @@ export async function admit(json: string, resources: WorkerResources): Promise<A
     // Many large graphs take a while, during which BullMQ must renew the locks of other experiments.
     await setImmediate();
   }
-  return { combinations, runner: new SimulatedRunner(combinations, coverage, jobs) };
+  return { combinations, runner: new SimulatedRunner(combinations, coverage, threads) };
 }
 
 /**
@@ -88,24 +108,26 @@ export class WorkerCapacity {
   /** The runs that are in progress, followed by those that wait. */
   readonly #runs = new Set<{ readonly share: number; readonly start: () => void }>();
 
-  /**
-   * Calls `work` once the fraction `share` of the worker is free.
-   *
-   * @throws The reason of `signal` if it aborts before then.
-   */
-  async use<T>(share: number, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-    signal.throwIfAborted();
-    const { promise: started, resolve } = Promise.withResolvers<void>();
-    const run = { share, start: () => resolve() };
-    signal.addEventListener("abort", run.start);
+  /** Checks whether the fraction `share` of the worker is free. */
+  hasRoom(share: number): boolean {
+    return this.#runs.values().reduce((sum, run) => sum + run.share, share) <= 1 + SHARE_TOLERANCE;
+  }
+
+  /** Calls `work` once the fraction `share` is free. Returns `undefined` if `shouldGiveUp` holds first. */
+  async use<T>(
+    share: number,
+    shouldGiveUp: () => boolean,
+    work: () => Promise<T>,
+  ): Promise<T | undefined> {
+    const { promise: mayStart, resolve } = Promise.withResolvers<boolean>();
+    const run = { share, start: () => resolve(true) };
+    const timer = setInterval(() => shouldGiveUp() && resolve(false), ANNOUNCE_INTERVAL_MS);
     this.#runs.add(run);
     this.#startRuns();
     try {
-      await started;
-      signal.throwIfAborted();
-      return await work();
+      return (await mayStart) ? await work() : undefined;
     } finally {
-      signal.removeEventListener("abort", run.start);
+      clearInterval(timer);
       this.#runs.delete(run);
       this.#startRuns();
     }

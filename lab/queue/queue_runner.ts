@@ -11,14 +11,15 @@ import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import { type Job, Queue } from "bullmq";
 import { sleep, withDeadline } from "../../lib/platform/deadline.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { VERSION } from "../../lib/platform/version.ts";
 import type { RedisClient } from "../../robots/redis/client.ts";
 import { close, connect } from "../../robots/redis/connect.ts";
-import { explainError, outlastOutage } from "../../robots/redis/errors.ts";
+import { explainError, outlastOutage, rejectionReason } from "../../robots/redis/errors.ts";
 import { EXPERIMENT_QUEUE_PREFIX } from "../../robots/redis/keys.ts";
 import { readCodeHash } from "../experiment/code_hash.ts";
 import type { Combination } from "../experiment/combination.ts";
-import { type ExperimentRunner, failedSimulation, type FinishedRun } from "../experiment/runner.ts";
+import { type ExperimentRunner, failedSimulation, type TimedRow } from "../experiment/runner.ts";
 import {
   ANNOUNCE_INTERVAL_MS,
   CLEANUP_TIMEOUT_MS,
@@ -41,7 +42,7 @@ const POLL_INTERVAL_MS = 200;
  */
 const JOBS_PER_THREAD = 64;
 
-/** Maximum number of rows in one reply. A row with a long curve has several megabytes. */
+/** Maximum number of rows that are downloaded at once. A row with a long curve has several megabytes. */
 const FETCHED_JOBS_MAX = 50;
 
 /** Number of times that BullMQ tries a job whose worker throws, for example for lack of threads. */
@@ -51,7 +52,7 @@ const ATTEMPTS_MAX = 3;
 const QUEUE_EVENTS_MAX = 10;
 
 /** Time without a reply after which the status says so. A healthy server takes milliseconds. */
-const SILENCE_MS = 3000;
+const SILENT_SECONDS_MAX = 3;
 
 /** The state of the queue, for a display. */
 export interface QueueStatus {
@@ -75,7 +76,7 @@ export interface QueueRunnerOptions {
   readonly onNotice: (message: string) => void;
 }
 
-interface PendingRun extends PromiseWithResolvers<FinishedRun> {
+interface PendingRun extends PromiseWithResolvers<TimedRow> {
   readonly data: { readonly combination: number; readonly seed: number };
 }
 
@@ -83,7 +84,7 @@ interface PendingRun extends PromiseWithResolvers<FinishedRun> {
 export class QueueRunner implements ExperimentRunner {
   readonly jobs = PENDING_RUNS_MAX;
   readonly #options: QueueRunnerOptions;
-  readonly #description: Omit<ExperimentAnnouncement, "id">;
+  readonly #description: Omit<ExperimentAnnouncement, "id" | "hasIdleWorker">;
   /** The unfinished runs by job ID, oldest first. */
   readonly #pending = new Map<string, PendingRun>();
   /** The IDs of the jobs in the current queue. */
@@ -93,7 +94,7 @@ export class QueueRunner implements ExperimentRunner {
   #loop: Promise<void> | undefined;
   #stopped: Promise<void> | undefined;
   #workers: QueueStatus["workers"] = [];
-  #repliedAtMs = Infinity;
+  #silentSeconds = 0;
   #losses = 0;
 
   constructor(options: QueueRunnerOptions) {
@@ -111,16 +112,16 @@ export class QueueRunner implements ExperimentRunner {
   get status(): QueueStatus {
     return {
       workers: this.#workers,
-      threads: this.#workers.reduce((sum, each) => sum + ("jobs" in each ? each.jobs : 0), 0),
-      isWaitingForRedis: performance.now() - this.#repliedAtMs > SILENCE_MS,
+      threads: this.#workers.reduce((sum, each) => sum + ("threads" in each ? each.threads : 0), 0),
+      isWaitingForRedis: this.#silentSeconds > SILENT_SECONDS_MAX,
       losses: this.#losses,
     };
   }
 
   /** @throws UserError (as a rejection) if Redis refuses service. An outage only delays the run. */
-  run(combination: Combination, seed: number): Promise<FinishedRun> {
+  run(combination: Combination, seed: number): Promise<TimedRow> {
     const data = { combination: this.#options.combinations.indexOf(combination), seed };
-    const run = { data, ...Promise.withResolvers<FinishedRun>() };
+    const run = { data, ...Promise.withResolvers<TimedRow>() };
     this.#pending.set(`run-${data.combination}-${seed}`, run);
     this.#loop ??= this.#serve();
     return run.promise;
@@ -143,9 +144,10 @@ export class QueueRunner implements ExperimentRunner {
   /** Uses one queue after another until the runner stops. Errors go to the pending runs. */
   async #serve(): Promise<void> {
     const redis = connect(this.#options.redisUrl, { role: "bullmq", name: "hearsay-experiment" });
-    const store = new QueueStore(redis);
+    const store = new QueueStore(redis, (command) => this.#retry(command));
     this.#redis = redis;
-    this.#repliedAtMs = performance.now();
+    // Counting instead of reading the clock keeps a suspension of this process from looking like silence.
+    const timer = setInterval(() => (this.#silentSeconds += 1), 1000).unref();
     while (!this.#stopping.signal.aborted) {
       const queue = new Queue(randomBytes(8).toString("hex"), {
         prefix: EXPERIMENT_QUEUE_PREFIX,
@@ -158,10 +160,15 @@ export class QueueRunner implements ExperimentRunner {
         await this.#use(queue, store);
       } catch (error) {
         this.#stopping.abort();
-        for (const run of this.#pending.values()) run.reject(error);
+        const failure = new UserError(
+          `${explainError(error)}; the journal has kept the finished runs, so the same command resumes`,
+        );
+        for (const run of this.#pending.values())
+          run.reject(error instanceof UserError ? failure : error);
       }
       await this.#remove(queue, store).catch((error) => this.#warnOfLeftovers(error));
     }
+    clearInterval(timer);
   }
 
   /** Returns when the runner stops, or Redis has lost a part of the queue. */
@@ -169,21 +176,19 @@ export class QueueRunner implements ExperimentRunner {
     const { signal } = this.#stopping;
     const { coverage, combinations } = this.#options;
     const settings = { coverage, simulations: combinations.map(({ simulation }) => simulation) };
-    const pieces = await this.#retry(() => store.writeSettings(queue.name, settings, signal));
+    const pieces = await store.writeSettings(queue.name, settings, signal);
     let announcedAtMs = -Infinity;
     while (!signal.aborted) {
       const [{ waiting = 0, active = 0, completed = 0, failed = 0 }, storedPieces] =
-        await this.#retry(() =>
-          Promise.all([
-            queue.getJobCounts("waiting", "active", "completed", "failed"),
-            store.countPieces(queue.name),
-          ]),
-        );
+        await Promise.all([
+          this.#retry(() => queue.getJobCounts("waiting", "active", "completed", "failed")),
+          store.countPieces(queue.name),
+        ]);
       const isIntact =
         storedPieces === pieces &&
         waiting + active + completed + failed === this.#queued.size &&
-        (completed === 0 || (await this.#collect(queue, "completed")) > 0) &&
-        (failed === 0 || (await this.#collect(queue, "failed")) > 0);
+        (completed === 0 || (await this.#collect(queue, store, "completed"))) &&
+        (failed === 0 || (await this.#collect(queue, store, "failed")));
       if (!isIntact) {
         this.#losses += 1;
         return sleep(POLL_INTERVAL_MS);
@@ -198,7 +203,8 @@ export class QueueRunner implements ExperimentRunner {
   }
 
   async #announce(id: string, store: QueueStore): Promise<void> {
-    const workers = await this.#retry(() => store.announceExperiment({ ...this.#description, id }));
+    const hasIdleWorker = this.#workers.some((worker) => "isIdle" in worker && worker.isIdle);
+    const workers = await store.announceExperiment({ ...this.#description, id, hasIdleWorker });
     this.#workers = workers.flatMap(({ answers, ...worker }) =>
       answers[id] ? [{ ...worker, ...answers[id] }] : [],
     );
@@ -217,36 +223,36 @@ export class QueueRunner implements ExperimentRunner {
     if (jobs.length > 0) await this.#retry(() => queue.addBulk(jobs));
   }
 
-  /** Settles and removes finished jobs. Returns their number, which omits any that Redis has evicted. */
-  async #collect(queue: Queue, state: "completed" | "failed"): Promise<number> {
+  /** Settles and removes finished jobs. Returns false if Redis has lost one of them. */
+  async #collect(queue: Queue, store: QueueStore, state: "completed" | "failed"): Promise<boolean> {
     // `getJobs` would download each row twice.
     const ids = await this.#retry(() => queue.getRanges([state], 0, FETCHED_JOBS_MAX - 1, true));
-    const found = await this.#retry(() => Promise.all(ids.map((id) => queue.getJob(id))));
-    const jobs = found.filter((job) => job !== undefined);
-    for (const job of jobs) {
+    const collected = ids.map(async (id) => {
+      const job = await this.#retry(() => queue.getJob(id));
+      const text = job && (state === "failed" ? job.failedReason : await store.takeRow(job));
+      if (text === undefined) return false;
       // After a failover, Redis may have a job again that was already collected.
-      const run = this.#pending.get(job.id!);
-      run?.resolve(
-        state === "failed" ? this.#failure(run, job.failedReason) : this.#resultOf(run, job),
-      );
-      this.#pending.delete(job.id!);
-      this.#queued.delete(job.id!);
-    }
-    await this.#retry(() => Promise.all(jobs.map(({ id }) => queue.remove(id!))));
-    return jobs.length;
+      const run = this.#pending.get(id);
+      run?.resolve(state === "failed" ? this.#failure(run, text) : this.#rowOf(run, job!, text));
+      this.#pending.delete(id);
+      this.#queued.delete(id);
+      await this.#retry(() => queue.remove(id));
+      return true;
+    });
+    return (await Promise.all(collected)).every(Boolean);
   }
 
-  #resultOf(run: PendingRun, { returnvalue, processedOn, finishedOn }: Job): FinishedRun {
+  #rowOf(run: PendingRun, { processedOn, finishedOn }: Job, json: string): TimedRow {
     try {
       // Both times come from the clock of the same worker.
       const durationMs = finishedOn! - processedOn!;
-      return { ...parseWith(simulatedRowSchema, returnvalue), durationMs };
+      return { ...parseWith(simulatedRowSchema, JSON.parse(json)), durationMs };
     } catch (error) {
       return this.#failure(run, (error as Error).message);
     }
   }
 
-  #failure({ data }: PendingRun, reason: string): FinishedRun {
+  #failure({ data }: PendingRun, reason: string): TimedRow {
     const combination = this.#options.combinations[data.combination]!;
     return { ...failedSimulation(combination, data.seed, reason), durationMs: 0 };
   }
@@ -256,7 +262,7 @@ export class QueueRunner implements ExperimentRunner {
     const ids = [...this.#queued];
     this.#queued.clear();
     try {
-      await store.removeExperiment(queue.name);
+      await store.removeExperiment(queue.name, ids);
       // `obliterate` starts with a write, which a full Redis refuses until the rows are gone.
       await Promise.all(ids.map((id) => queue.remove(id)));
       await queue.obliterate({ force: true });
@@ -268,7 +274,7 @@ export class QueueRunner implements ExperimentRunner {
   /** The client waits out a lost connection. This covers replies such as LOADING and BUSY. */
   async #retry<T>(step: () => Promise<T>): Promise<T> {
     const result = await outlastOutage(step, { isCanceled: () => this.#stopping.signal.aborted });
-    this.#repliedAtMs = performance.now();
+    this.#silentSeconds = 0;
     return result;
   }
 
@@ -276,7 +282,7 @@ export class QueueRunner implements ExperimentRunner {
     // Closing the connection fails the commands whose delay has already been reported.
     if (this.#redis!.status === "end") return;
     this.#options.onNotice(
-      `warning: cannot remove the queue: ${explainError(error)}; workers stop taking its runs within seconds, and its keys expire within a day`,
+      `warning: cannot remove the queue: ${rejectionReason(error) ?? explainError(error)}; workers stop taking its runs within seconds, and its keys expire within a day`,
     );
   }
 }

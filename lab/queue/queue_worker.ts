@@ -5,22 +5,22 @@
  * @module
  */
 import { randomBytes } from "node:crypto";
-import { once, setMaxListeners } from "node:events";
+import { once } from "node:events";
 import { type Job, UnrecoverableError, WaitingError, Worker } from "bullmq";
 import { sleep, withDeadline } from "../../lib/platform/deadline.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
+import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { explainError, ignoreOutage, rejectionReason } from "../../robots/redis/errors.ts";
 import { EXPERIMENT_QUEUE_PREFIX } from "../../robots/redis/keys.ts";
 import { readCodeHash } from "../experiment/code_hash.ts";
-import type { ExperimentRow } from "../experiment/rows.ts";
 import { usableMemoryBytes } from "../sweep/plan.ts";
 import {
   admit,
   type AdmittedExperiment,
-  checkCode,
+  readMatchingSources,
   WorkerCapacity,
   type WorkerResources,
 } from "./admission.ts";
@@ -49,11 +49,7 @@ const SHARED_STALLS_MAX = 2;
 /** The BullMQ progress of a job that has a worker to itself. */
 const RUNNING_ALONE = "running alone";
 
-export interface QueueWorkerOptions {
-  /** Paths of the protocol files that experiments may use. They are read again for each one. */
-  readonly protocolPaths: readonly string[];
-  /** Maximum number of runs at once, over all experiments. */
-  readonly jobs: number;
+export interface QueueWorkerOptions extends Pick<WorkerResources, "protocolPaths" | "threads"> {
   readonly hostName: string;
   readonly logger: Logger;
 }
@@ -63,19 +59,19 @@ type Answer = WorkerAnnouncement["answers"][string];
 export class QueueWorker {
   readonly #id = randomBytes(8).toString("hex");
   readonly #options: QueueWorkerOptions;
-  readonly #codeHash = readCodeHash();
-  readonly #memoryBytes = usableMemoryBytes();
+  readonly #resources: WorkerResources;
   readonly #capacity = new WorkerCapacity();
   /** The experiments that Redis listed most recently. */
-  #listed = new Set<string>();
-  readonly #answers = new Map<string, Answer>();
+  #listed = new Map<string, ExperimentAnnouncement>();
+  readonly #answers = new Map<string, () => Answer>();
   /** For each experiment that the worker attends to, a promise that resolves when it has left. */
   readonly #attended = new Map<string, Promise<void>>();
 
   /** @throws UserError (exit code 2) if a protocol file is unusable. */
   constructor(options: QueueWorkerOptions) {
     this.#options = options;
-    this.#readResources();
+    this.#resources = { ...options, codeHash: readCodeHash(), memoryBytes: usableMemoryBytes() };
+    for (const path of options.protocolPaths) readProtocolFile(path);
   }
 
   /**
@@ -93,14 +89,15 @@ export class QueueWorker {
     await whenReady(redis).catch(ignoreOutage);
     while (!signal.aborted) {
       try {
-        const answers = Object.fromEntries(this.#answers);
+        const answers = Object.fromEntries(
+          Array.from(this.#answers, ([id, answer]) => [id, answer()]),
+        );
         const experiments = await store.announceWorker({ id: this.#id, hostName, answers });
         if (problem !== undefined) logger.info({ event: "redis-available" });
         problem = undefined;
-        this.#listed = new Set(experiments.map(({ id }) => id));
+        this.#listed = new Map(experiments.map((each) => [each.id, each]));
         for (const experiment of experiments.filter(({ id }) => !this.#attended.has(id))) {
           const attended = this.#attend(experiment, store, redisUrl, signal)
-            .catch(ignoreOutage)
             .catch((error) => failure.abort(error))
             .finally(() => {
               this.#attended.delete(experiment.id);
@@ -128,23 +125,22 @@ export class QueueWorker {
     signal: AbortSignal,
   ): Promise<void> {
     // New threads would load the new code, and their rows would pass for those of the old code.
-    if (readCodeHash() !== this.#codeHash)
+    if (readCodeHash() !== this.#resources.codeHash)
       throw new UserError("hearsay has changed since this worker started; start it again");
     const { id } = experiment;
     const logger = this.#options.logger.child({ experiment: id, from: experiment.hostName });
     const isWanted = (): boolean => this.#listed.has(id) && !signal.aborted;
     let lastRefusal: string | undefined;
-    const refuse = ({ message: refusal }: Error): undefined => {
+    const refuse = ({ message: refusal }: Error): void => {
       if (refusal !== lastRefusal) logger.warn({ event: "experiment-refused", reason: refusal });
       lastRefusal = refusal;
-      this.#answers.set(id, { refusal });
+      this.#answers.set(id, () => ({ refusal }));
     };
-    let resources: WorkerResources;
+    let sources: ProtocolSource[];
     // The user may copy the right protocol file to this machine while the experiment waits.
     for (;;) {
       try {
-        resources = this.#readResources();
-        checkCode(experiment, resources);
+        sources = readMatchingSources(experiment, this.#resources);
         break;
       } catch (error) {
         refuse(error as Error);
@@ -152,55 +148,55 @@ export class QueueWorker {
       await sleep(ANNOUNCE_INTERVAL_MS);
       if (!isWanted()) return;
     }
-    const json = await store.readSettings(id);
-    if (json === undefined) return;
-    const admitted = await admit(json, resources).catch(refuse);
-    if (admitted === undefined) return waitWhile(isWanted);
-    const { jobs } = admitted.runner;
-    this.#answers.set(id, { jobs });
-    logger.info({ event: "experiment-joined", jobs });
-    const consumer = new RunConsumer(admitted, this.#capacity, logger, signal);
-    const runs = await consumer.consume(id, redisUrl, isWanted);
-    logger.info({ event: "experiment-left", runs });
+    let admitted: AdmittedExperiment;
+    try {
+      const json = await store.readSettings(id).catch(ignoreOutage);
+      if (json === undefined) return;
+      admitted = await admit(json, sources, this.#resources);
+    } catch (error) {
+      refuse(error as Error);
+      while (isWanted()) await sleep(ANNOUNCE_INTERVAL_MS);
+      return;
+    }
+    const capacity = this.#capacity;
+    const threads = admitted.runner.jobs;
+    const announcement = () => this.#listed.get(id);
+    this.#answers.set(id, () => ({ threads, isIdle: capacity.hasRoom(1 / threads) }));
+    logger.info({ event: "experiment-joined", threads });
+    const consumer = new RunConsumer({ ...admitted, capacity, logger, announcement }, signal);
+    logger.info({ event: "experiment-left", runs: await consumer.consume(id, redisUrl) });
   }
+}
 
-  #readResources(): WorkerResources {
-    const { protocolPaths, jobs } = this.#options;
-    const sources = protocolPaths.map((path) => readProtocolFile(path));
-    return { codeHash: this.#codeHash, sources, memoryBytes: this.#memoryBytes, jobs };
-  }
+interface ConsumerOptions extends AdmittedExperiment {
+  readonly capacity: WorkerCapacity;
+  readonly logger: Logger;
+  /** Returns the experiment's latest announcement, or `undefined` if it is no longer listed. */
+  readonly announcement: () => ExperimentAnnouncement | undefined;
 }
 
 /** Processes the jobs of one experiment. */
 class RunConsumer {
-  readonly #experiment: AdmittedExperiment;
-  readonly #capacity: WorkerCapacity;
-  readonly #logger: Logger;
-  readonly #lockLoss = new AbortController();
+  readonly #options: ConsumerOptions;
+  /** The IDs of the jobs whose locks this worker still needs. */
+  readonly #held = new Set<string>();
+  readonly #ending = new AbortController();
   /** Cancels the runs that are in progress. */
   readonly #signal: AbortSignal;
 
-  constructor(
-    experiment: AdmittedExperiment,
-    capacity: WorkerCapacity,
-    logger: Logger,
-    stop: AbortSignal,
-  ) {
-    this.#experiment = experiment;
-    this.#capacity = capacity;
-    this.#logger = logger;
-    this.#signal = AbortSignal.any([stop, this.#lockLoss.signal]);
-    // Each run adds a listener, and Node.js would report more than ten as a leak.
-    setMaxListeners(0, this.#signal);
+  constructor(options: ConsumerOptions, stop: AbortSignal) {
+    this.#options = options;
+    this.#signal = AbortSignal.any([stop, this.#ending.signal]);
   }
 
-  /** Takes jobs while `isWanted` holds and no lock is lost. Returns the number of finished runs. */
-  async consume(queueName: string, redisUrl: string, isWanted: () => boolean): Promise<number> {
-    if (!isWanted()) return 0;
-    const { runner } = this.#experiment;
+  /** Takes jobs while the experiment is listed and no lock is lost. Returns the number of finished runs. */
+  async consume(queueName: string, redisUrl: string): Promise<number> {
+    if (!this.#isWanted) return 0;
+    const { runner, capacity, logger } = this.#options;
     const canceled = once(this.#signal, "abort");
     const redis = connect(redisUrl, { role: "bullmq", name: "hearsay-bullmq" });
-    const worker = new Worker(queueName, (job) => this.#process(job), {
+    const store = new QueueStore(redis);
+    const worker: Worker = new Worker(queueName, (job) => this.#process(job, worker, store), {
       prefix: EXPERIMENT_QUEUE_PREFIX,
       connection: redis,
       concurrency: runner.jobs,
@@ -213,27 +209,42 @@ class RunConsumer {
     });
     let runs = 0;
     worker.on("completed", () => (runs += 1));
-    worker.on("error", ({ message }) => this.#logger.debug({ event: "worker-error", message }));
-    worker.on("stalled", (job) => this.#logger.warn({ event: "run-stalled", job }));
+    worker.on("error", ({ message }) => logger.debug({ event: "worker-error", message }));
+    worker.on("stalled", (job) => logger.warn({ event: "run-stalled", job }));
     worker.on("failed", (job, { message: reason }) =>
-      this.#logger.warn({ event: "run-failed", job: job?.id, reason }),
+      logger.warn({ event: "run-failed", job: job?.id, reason }),
     );
     // The queue is gone, or this process was cut off for so long that its runs were reassigned.
-    worker.on("lockRenewalFailed", () => this.#lockLoss.abort());
-    await Promise.race([canceled, waitWhile(() => isWanted() && !this.#signal.aborted)]);
+    worker.on("lockRenewalFailed", (ids) => {
+      if (ids.some((id) => this.#held.has(id))) this.#ending.abort();
+    });
+    while (this.#isWanted) {
+      if (worker.isPaused() && (capacity.hasRoom(1 / runner.jobs) || !this.#hasIdleWorker))
+        await worker.resume();
+      await sleep(ANNOUNCE_INTERVAL_MS);
+    }
     // An experiment that is no longer listed may only be suspended, so its active runs may finish.
     const closed = worker.close();
     await Promise.race([canceled, closed]);
     // Node.js retains a signal for as long as it has a listener and may still abort.
-    this.#lockLoss.abort();
+    this.#ending.abort();
     await runner.stop();
     await withDeadline(closed, CLEANUP_TIMEOUT_MS, "closing a worker").catch(ignoreOutage);
     await close(redis);
     return runs;
   }
 
-  async #process(job: Job): Promise<ExperimentRow> {
-    const { combinations, runner } = this.#experiment;
+  get #isWanted(): boolean {
+    return this.#options.announcement() !== undefined && !this.#signal.aborted;
+  }
+
+  get #hasIdleWorker(): boolean {
+    return this.#options.announcement()?.hasIdleWorker === true;
+  }
+
+  /** Performs the run of a job, or returns the job to the queue. */
+  async #process(job: Job, worker: Worker, store: QueueStore): Promise<unknown> {
+    const { combinations, runner, capacity, logger } = this.#options;
     const { combination: index, seed } = parseWith(runRequest, job.data);
     const combination = combinations[index];
     if (combination === undefined) throw new UnrecoverableError(`unknown combination ${index}`);
@@ -242,27 +253,30 @@ class RunConsumer {
         `its worker died or stopped responding ${job.stalledCounter} times (out of memory?)`,
       );
     const isAlone = job.stalledCounter >= SHARED_STALLS_MAX;
-    const signal = this.#signal;
+    // An idle worker may have only one free thread, which does not help a run that must be alone.
+    const shouldGiveUp = (): boolean => !this.#isWanted || (this.#hasIdleWorker && !isAlone);
+    this.#held.add(job.id!);
     try {
-      return await this.#capacity.use(isAlone ? 1 : 1 / runner.jobs, signal, async () => {
+      const row = await capacity.use(isAlone ? 1 : 1 / runner.jobs, shouldGiveUp, async () => {
         if (isAlone) await job.updateProgress(RUNNING_ALONE);
-        signal.throwIfAborted();
-        this.#logger.debug({ event: "run-started", job: job.id });
-        const row = await runner.run(combination, seed);
-        // Canceling a run terminates its thread, which must not be reported as the run's failure.
-        signal.throwIfAborted();
-        return row;
+        try {
+          if (!this.#isWanted) return undefined;
+          logger.debug({ event: "run-started", job: job.id });
+          return await runner.run(combination, seed);
+        } finally {
+          // Record that the worker has survived this run before the next one can kill it.
+          if (isAlone) await job.updateProgress(0);
+        }
       });
-    } catch (error) {
-      // This worker has survived the run, so the next one may try it again.
-      if (isAlone) await job.updateProgress(0);
-      if (!signal.aborted) throw error;
-      await job.moveToWait(job.token);
-      throw new WaitingError();
+      const result = row && (await store.writeRow(job, row, this.#signal));
+      // Canceling a run terminates its thread, which must not be reported as the run's failure.
+      if (result && !this.#signal.aborted) return result;
+    } finally {
+      this.#held.delete(job.id!);
     }
+    // Without the pause, this worker would take the job again at once.
+    await worker.pause(true);
+    await job.moveToWait(job.token);
+    throw new WaitingError();
   }
-}
-
-async function waitWhile(condition: () => boolean): Promise<void> {
-  while (condition()) await sleep(ANNOUNCE_INTERVAL_MS);
 }

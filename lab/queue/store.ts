@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Job } from "bullmq";
 import { z } from "zod";
 import type { RedisClient } from "../../robots/redis/client.ts";
 import { EXPERIMENT_QUEUE_PREFIX, KEY_TTL_MS } from "../../robots/redis/keys.ts";
@@ -23,6 +24,9 @@ export const CLEANUP_TIMEOUT_MS = 5000;
 
 /** A piece of this size passes a 1 Mbit/s link in a second, well within a connection's timeout. */
 const PIECE_BYTES = 128_000;
+
+/** The return value of a job whose row is stored in pieces. */
+const STORED_ROW = "stored in pieces";
 
 /** Renews an entry of KEYS[1], and returns the unexpired entries of KEYS[2]. Only Redis's clock counts. */
 const ANNOUNCE_SCRIPT = `
@@ -53,13 +57,22 @@ const experimentAnnouncement = z.object({
   version: z.string(),
   codeHash: z.string(),
   protocolFiles: z.array(z.object({ name: z.string(), sha256: z.string() })),
+  /** If a worker is idle, the others return the jobs that they have no room to start. */
+  hasIdleWorker: z.boolean(),
+});
+
+const acceptance = z.object({
+  /** Number of the experiment's runs that the worker can perform at once. */
+  threads: count,
+  /** Whether it could start one of them now. */
+  isIdle: z.boolean(),
 });
 
 const workerAnnouncement = z.object({
   id,
   hostName: z.string(),
-  /** For each experiment, the number of runs that the worker takes at once, or why it takes none. */
-  answers: z.record(id, z.union([z.object({ jobs: count }), z.object({ refusal: z.string() })])),
+  /** Whether the worker takes part in each experiment, or why it does not. */
+  answers: z.record(id, z.union([acceptance, z.object({ refusal: z.string() })])),
 });
 
 export type ExperimentAnnouncement = z.infer<typeof experimentAnnouncement>;
@@ -70,7 +83,7 @@ export const runRequest = z.strictObject({ combination: count, seed: count });
 
 const values = z.record(z.string(), z.number());
 
-/** The return value of a job. */
+/** The result of a job. */
 export const simulatedRowSchema = z.strictObject({
   status: z.enum([...SECRET_STATUSES, ...OBSERVED_STATUSES]),
   survivors: count.exactOptional(),
@@ -120,9 +133,12 @@ export interface QueuedSettings {
 /** Reads and writes the keys other than BullMQ's. Every command may safely be sent twice. */
 export class QueueStore {
   readonly #redis: RedisClient;
+  readonly #send: <T>(command: () => Promise<T>) => Promise<T>;
 
-  constructor(redis: RedisClient) {
+  /** @param send Performs one round trip, which it may repeat. */
+  constructor(redis: RedisClient, send = <T>(command: () => Promise<T>): Promise<T> => command()) {
     this.#redis = redis;
+    this.#send = send;
   }
 
   /** Lists an experiment for the next few seconds, and returns the workers. */
@@ -135,39 +151,71 @@ export class QueueStore {
     return this.#announce([WORKERS_KEY, EXPERIMENTS_KEY], worker, experimentAnnouncement);
   }
 
-  async removeExperiment(experimentId: string): Promise<void> {
+  async removeExperiment(experimentId: string, jobIds: readonly string[]): Promise<void> {
     await this.#redis.hdel(EXPERIMENTS_KEY, experimentId);
-    await this.#redis.del(settingsKey(experimentId));
+    await this.#redis.del([
+      settingsKey(experimentId),
+      ...jobIds.map((jobId) => rowKey(experimentId, jobId)),
+    ]);
   }
 
   async removeWorker(workerId: string): Promise<void> {
     await this.#redis.hdel(WORKERS_KEY, workerId);
   }
 
-  /** Uploads settings until `signal` aborts, and returns the number of pieces. The last one is short. */
-  async writeSettings(
+  /** Uploads settings until `signal` aborts, and returns the number of their pieces. */
+  writeSettings(
     experimentId: string,
     settings: QueuedSettings,
     signal: AbortSignal,
   ): Promise<number> {
-    const bytes = Buffer.from(encodeSettings(settings));
+    return this.#write(settingsKey(experimentId), encodeSettings(settings), signal);
+  }
+
+  countPieces(experimentId: string): Promise<number> {
+    return this.#send(() => this.#redis.hlen(settingsKey(experimentId)));
+  }
+
+  /** Returns the input of {@linkcode decodeSettings}, or `undefined` if Redis no longer has it. */
+  readSettings(experimentId: string): Promise<string | undefined> {
+    return this.#read(settingsKey(experimentId));
+  }
+
+  /**
+   * Returns the value with which to complete a job. A large row is uploaded first, because BullMQ no
+   * longer renews the lock while it sends that value.
+   */
+  async writeRow(job: Job, row: ExperimentRow, signal: AbortSignal): Promise<unknown> {
+    const json = JSON.stringify(row);
+    if (json.length < PIECE_BYTES) return row;
+    await this.#write(rowKey(job.queueName, job.id!), json, signal);
+    return STORED_ROW;
+  }
+
+  /** Returns the row of a completed job as JSON, or `undefined` if Redis no longer has it. */
+  async takeRow({ queueName, id: jobId, returnvalue }: Job): Promise<string | undefined> {
+    if (returnvalue !== STORED_ROW) return JSON.stringify(returnvalue);
+    const key = rowKey(queueName, jobId!);
+    const json = await this.#read(key);
+    await this.#send(() => this.#redis.del(key));
+    return json;
+  }
+
+  /** Stores a text in numbered pieces, of which only the last is short. Returns their number. */
+  async #write(key: string, text: string, signal: AbortSignal): Promise<number> {
+    const bytes = Buffer.from(text);
     const pieces = Math.floor(bytes.length / PIECE_BYTES) + 1;
     for (let i = 0; i < pieces && !signal.aborted; i++) {
       const piece = bytes.subarray(i * PIECE_BYTES, (i + 1) * PIECE_BYTES);
-      await this.#redis.eval(WRITE_PIECE_SCRIPT, 1, settingsKey(experimentId), i, piece);
+      await this.#send(() => this.#redis.eval(WRITE_PIECE_SCRIPT, 1, key, i, piece));
     }
     return pieces;
   }
 
-  countPieces(experimentId: string): Promise<number> {
-    return this.#redis.hlen(settingsKey(experimentId));
-  }
-
-  /** Returns the input of {@linkcode decodeSettings}, or `undefined` if Redis no longer has it. */
-  async readSettings(experimentId: string): Promise<string | undefined> {
+  async #read(key: string): Promise<string | undefined> {
     const pieces: Buffer[] = [];
     for (;;) {
-      const piece = await this.#redis.hgetBuffer(settingsKey(experimentId), String(pieces.length));
+      const piece = await this.#send(() => this.#redis.hgetBuffer(key, String(pieces.length)));
       if (piece === null) return undefined;
       pieces.push(piece);
       if (piece.length < PIECE_BYTES) return Buffer.concat(pieces).toString();
@@ -176,7 +224,9 @@ export class QueueStore {
 
   async #announce<T>(keys: string[], own: { id: string }, other: z.ZodType<T>): Promise<T[]> {
     const args = [own.id, JSON.stringify(own), ANNOUNCEMENT_TTL_MS];
-    const listed = (await this.#redis.eval(ANNOUNCE_SCRIPT, 2, ...keys, ...args)) as string[];
+    const listed = (await this.#send(() =>
+      this.#redis.eval(ANNOUNCE_SCRIPT, 2, ...keys, ...args),
+    )) as string[];
     return listed.flatMap((json) => {
       try {
         return [other.parse(JSON.parse(json))];
@@ -212,8 +262,11 @@ export function decodeSettings(json: string): QueuedSettings {
 export function parseWith<T>(schema: z.ZodType<T>, value: unknown): T {
   const result = schema.safeParse(value);
   if (result.success) return result.data;
-  const { path, message } = result.error.issues[0]!;
-  throw new Error(`invalid ${path.join(".") || "data"} in Redis (${message})`);
+  const issue = result.error.issues[0]!;
+  const path = issue.code === "unrecognized_keys" ? [...issue.path, issue.keys[0]] : issue.path;
+  throw new Error(
+    `Redis holds an invalid ${path.length > 0 ? `field ${path.join(".")}` : "value"}`,
+  );
 }
 
 const EXPERIMENTS_KEY = `${EXPERIMENT_QUEUE_PREFIX}:experiments`;
@@ -221,6 +274,10 @@ const WORKERS_KEY = `${EXPERIMENT_QUEUE_PREFIX}:workers`;
 
 function settingsKey(experimentId: string): string {
   return `${EXPERIMENT_QUEUE_PREFIX}:${experimentId}:settings`;
+}
+
+function rowKey(experimentId: string, jobId: string): string {
+  return `${EXPERIMENT_QUEUE_PREFIX}:${experimentId}:${jobId}:row`;
 }
 
 function encodeSettings({ coverage, simulations }: QueuedSettings): string {

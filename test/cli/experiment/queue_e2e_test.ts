@@ -12,6 +12,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { PACKAGE_ROOT } from "../../../lib/platform/paths.ts";
 import type { RedisClient } from "../../../robots/redis/client.ts";
+import { slowLink } from "../../../tools/slow_link.ts";
 import { eventually } from "../../support/eventually.ts";
 import {
   type HearsayOptions,
@@ -135,6 +136,8 @@ test("experiments of every kind share a worker, and get the results of local one
   const experiments = [
     "--protocol anti-entropy,push.mjs:fails=false,true --faults none,plan.json --coverage 0.9",
     "--protocol flood,anti-entropy --topology edges.txt --words 1 --deadline 100ms",
+    // The rows of these long curves take several pieces too.
+    `${SCRIPTED}:rounds=3000`,
     "--protocol push-sum,swim --crash 0,0.2 --loss 0.1",
     "--protocol plumtree --publish-every 50ms --loss 0,1 --bandwidth 50kbit --latency 20ms",
   ].map((options) => {
@@ -209,17 +212,22 @@ test(
   },
 );
 
-test("two experiments together stay within a worker's --jobs", async () => {
+test("a worker stays within --jobs, and returns a run that an idle worker can start", async () => {
   const { url } = await startRedis();
   const redis = await openRedis(url);
   const held = startQueued(url, `${SCRIPTED} --seeds 1`);
   const worker = await startHeldWorker(url, "--log-level debug");
+  // An unusable file does not concern the second experiment.
+  writeFileSync(join(worker.cwd, "scripted.mjs"), "export default (");
   const other = startQueued(url, "--seeds 1");
   await printed(other, "has joined");
   await eventually(async () => (await redis.keys(`${PREFIX}:*:lock`)).length === 2);
+  startWorker(url);
+  expect((await other.finished).code).toBe(0);
   expect(worker.stderr().match(/run-started/g)).toHaveLength(1);
+  expect(countRows(held)).toBe(0);
   release(worker);
-  for (const { finished } of [held, other]) expect((await finished).code).toBe(0);
+  expect((await held.finished).code).toBe(0);
 });
 
 test(
@@ -292,10 +300,10 @@ test("a worker refuses forged settings and jobs, and runs that exceed its memory
   expect(readCsv(queued.cwd).rows.map(({ status }) => status === "failed")).toEqual([true, false]);
 
   const forgeries = [
-    ['"secret"', '"program"', "invalid system in Redis"],
-    [",77,", ",-1,", "invalid robots in Redis"],
+    ['"secret"', '"program"', "invalid field system"],
+    [",77,", ",-1,", "invalid field robots"],
     ['"rumor"', '"push.mjs"', "does not have the protocol push.mjs"],
-    ['"rumor"', '"rumor","code":"1"', "invalid protocol in Redis"],
+    ['"rumor"', '"rumor","code":"1"', "invalid field protocol.code"],
     ['"k":', '"k":-', "k must be"],
     ['"promisesConvergence":false', '"promisesConvergence":true', "do not match the protocol"],
   ] as const;
@@ -354,6 +362,14 @@ test("workers leave a suspended experiment, and return when it continues", LONG,
   await printed(worker, "experiment-left");
   queued.process.kill("SIGCONT");
   await expectLocalResult(queued, SCRIPTED);
+});
+
+test("a row arrives although its upload takes longer than a lock lasts", LONG, async () => {
+  const { url } = await startRedis();
+  using link = await slowLink(url, 1);
+  startWorker(link.url);
+  const flags = `${SCRIPTED}:rounds=30000 --seeds 1`;
+  await expectLocalResult(startQueued(url, flags), flags);
 });
 
 test("a worker waits for an unreachable Redis, but not for one that rejects it", async () => {
