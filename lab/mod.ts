@@ -7,7 +7,7 @@
  * import { checkProtocol, runExperiment } from "./mod.ts";
  * const rows = await runExperiment({ protocol: "flood", loss: [0, 1], seeds: 1 });
  * console.log(rows.map(({ status }) => status).join()); // converged,died-out
- * const { runs } = await checkProtocol({ protocol: "anti-entropy", swarm: true, seeds: 5 });
+ * const { runs } = await checkProtocol({ protocol: "anti-entropy", seeds: 5 });
  * console.log(runs); // 5
  * ```
  *

@@ -5,8 +5,10 @@
  */
 import { availableParallelism } from "node:os";
 import { checkOutput } from "../../coordinator/results/run_directory.ts";
+import { InvalidValueError } from "../../lib/errors.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { formatThousands, pluralize } from "../../lib/format.ts";
+import { describeCongestion } from "../../lib/gossip/network.ts";
 import type { OptionRule } from "../../lib/options.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -14,7 +16,8 @@ import type { Violation } from "../../lib/simulation/outcome.ts";
 import type { ShrunkScenario } from "../../lib/simulation/shrink.ts";
 import { cutShortRemark } from "../../lib/simulation/shrinking.ts";
 import type { Tally } from "../../lib/simulation/tally.ts";
-import { settingArguments } from "../../robots/settings.ts";
+import { hasWinner } from "../../robots/protocols/choice.ts";
+import { settingArguments, type SettingName, settingOf } from "../../robots/settings.ts";
 import { shellCommand } from "../../ui/terminal/printable.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
 import { type CheckedSweep, checkSeeds, saveFailure } from "../sweep/check.ts";
@@ -35,7 +38,11 @@ import {
 export interface ProtocolCheckOptions extends LabSettings, LabOptions {
   /** A built-in protocol or a file. Parameters follow colons, as in `rumor:k=3`. */
   readonly protocol: string | URL;
-  /** Whether each seed draws its own faults, and some settings that were not given. @default false */
+  /**
+   * Whether each seed draws its own faults, and some settings that were not given.
+   *
+   * @default true, unless an option such as `loss` or `faults` selects the faults
+   */
   readonly swarm?: boolean | undefined;
   /** Whether to reduce the first failure to a minimal case, for up to a minute. @default true */
   readonly shrink?: boolean | undefined;
@@ -51,6 +58,13 @@ export interface ProtocolCheckSummary {
   readonly traceHash: string;
   /** Number of times that faults fired in all seeds, by kind of rule. */
   readonly faultsFired: Readonly<Record<string, number>>;
+  /**
+   * Number of runs whose gossip ended while a robot lacked words. That is allowed without a promise
+   * of convergence, or if crashes split the graph. Absent with an observer or a stream.
+   */
+  readonly runsDiedOut?: number;
+  /** Mean fraction of a stream's expected deliveries that happened by the end of its cool-down. */
+  readonly delivered?: number;
 }
 
 /** The smallest case that was found for the first failing seed. */
@@ -86,6 +100,9 @@ export class ProtocolCheckError extends Error {
   }
 }
 
+/** Default number of seeds. It draws nearly every kind of fault, and takes seconds for ten robots. */
+const SEEDS_DEFAULT = 100;
+
 const RULES: Record<string, OptionRule> = {
   swarm: ["boolean", "true or false"],
   shrink: ["boolean", "true or false"],
@@ -97,8 +114,8 @@ const RULES: Record<string, OptionRule> = {
 };
 
 /**
- * Simulates a protocol once per seed with all invariants checked, and shrinks the first failure. The
- * only faults are those that the options ask for, such as `swarm` or `loss`.
+ * Simulates a protocol once per seed with all invariants checked, and shrinks the first failure. By
+ * default, it runs 100 seeds, each with its own random faults.
  *
  * @experimental
  * @throws ProtocolCheckError unless every seed ran and passed, and the result is conclusive.
@@ -111,13 +128,23 @@ export async function checkProtocol(options: ProtocolCheckOptions): Promise<Prot
     given,
     ([name, value]) => [name, toSettingValue(name, value)] as const,
   );
+  const { swarm = !settings.some(([name]) => isFault(name)) } = options;
+  if (swarm && options.swarm === undefined && options.timeoutMs !== undefined)
+    throw new InvalidValueError(
+      "cannot use timeoutMs with the default random faults: limit virtual time with deadlineMs, or real time with signal",
+    );
   options.signal?.throwIfAborted();
   try {
-    const plan = planSimulation(Object.fromEntries(settings), { swarm: options.swarm });
-    return await checkPlannedRuns(plan, options);
+    const plan = planSimulation(Object.fromEntries(settings), { swarm });
+    return await checkPlannedRuns(plan, { ...options, swarm });
   } catch (error) {
     throw toOptionError(error);
   }
+}
+
+function isFault(name: SettingName): boolean {
+  const { partOf } = settingOf(name);
+  return partOf === "faults" || partOf === "message faults";
 }
 
 async function checkPlannedRuns(
@@ -125,7 +152,7 @@ async function checkPlannedRuns(
   options: ProtocolCheckOptions,
 ): Promise<ProtocolCheckSummary> {
   const { swarm, shrink = true, signal = new AbortController().signal } = options;
-  const seeds = seedsOf(options, 1);
+  const seeds = seedsOf(options, SEEDS_DEFAULT);
   const jobs = Math.min(options.jobs ?? availableParallelism(), plan.jobsMax);
   const out = toPath("out", options.out);
   if (out !== undefined) await checkOutput(out);
@@ -139,25 +166,50 @@ async function checkPlannedRuns(
     })
     .finally(() => signal.throwIfAborted());
   const { tally, shrunk } = result;
-  if (shrunk === undefined) return summaryOf(result);
+  if (shrunk === undefined) return summaryOf(plan.series.base, result);
   if (out !== undefined) await saveFailure(target, shrunk, out);
   throw violationError(tally, shrunk, repeatCommand, out);
 }
 
 /** @throws ProtocolCheckError if a sweep without a shrunk failure must still not count as a pass. */
-function summaryOf({
-  tally,
-  died,
-  inconclusive,
-}: CheckedSweep<RobotScenario>): ProtocolCheckSummary {
+function summaryOf(
+  base: RobotScenario,
+  { tally, died, inconclusive }: CheckedSweep<RobotScenario>,
+): ProtocolCheckSummary {
   const [first] = tally.found;
   const problem = first
     ? `seed ${first.seed} failed, but not when it ran again: ${violationText(first.violation)}`
-    : (died ?? inconclusive);
+    : (died ?? inconclusive ?? whyStreamIsInconclusive(base, tally));
   if (problem !== undefined)
     throw new ProtocolCheckError("ERR_PROTOCOL_INCONCLUSIVE", `inconclusive: ${problem}`);
   const fired = Array.from(tally.rules, ([kind, count]) => [kind, count.fired] as const);
-  return { runs: tally.runs, traceHash: tally.traceHash, faultsFired: Object.fromEntries(fired) };
+  const { deliveries } = tally.totals;
+  return {
+    runs: tally.runs,
+    traceHash: tally.traceHash,
+    faultsFired: Object.fromEntries(fired),
+    ...(hasWinner(base) && { runsDiedOut: tally.runsDiedOut }),
+    ...(deliveries && { delivered: deliveries.delivered }),
+  };
+}
+
+/**
+ * Detects a stream that missed deliveries while its promise of convergence could not be checked.
+ * The command prints those deliveries as a measurement, but a passing test would hide them.
+ */
+function whyStreamIsInconclusive(
+  { protocol, heal }: RobotScenario,
+  tally: Tally,
+): string | undefined {
+  const { deliveries, uploads } = tally.totals;
+  if (!protocol.promisesConvergence || !deliveries || deliveries.count === deliveries.expected)
+    return undefined;
+  const problem = `only ${formatThousands(deliveries.count)} of ${formatThousands(deliveries.expected)} deliveries happened, and convergence cannot be checked`;
+  if (heal === false)
+    return `${problem} while the faults last; end them with faultMs, after the last word is published`;
+  if (describeCongestion(uploads))
+    return `${problem} while the bandwidth is exceeded; send less, or increase mbitPerSec`;
+  return undefined;
 }
 
 function violationError(
@@ -190,5 +242,8 @@ function violationError(
 }
 
 function simCommand(args: readonly string[]): string {
-  return shellCommand(`${ownCommand()} sim`, args);
+  // An editor or `node --test` runs tests without a package manager, but hearsay is still a local
+  // dependency, and so is not on the PATH.
+  const command = ownCommand({ npm_config_user_agent: "npm", ...process.env });
+  return shellCommand(`${command} sim`, args);
 }

@@ -45,7 +45,7 @@ export interface LabSettings extends Omit<
 export interface LabOptions {
   /** The first seed, a non-negative integer. @default 1 */
   readonly seed?: number | undefined;
-  /** Number of consecutive seeds. @default 10 in an experiment, and 1 in a check */
+  /** Number of consecutive seeds. @default 10 in an experiment, and 100 in a check */
   readonly seeds?: number | undefined;
   /** Maximum number of worker threads. @default one per core */
   readonly jobs?: number | undefined;

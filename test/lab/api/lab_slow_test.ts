@@ -127,7 +127,51 @@ describe("checkProtocol", () => {
     const { traceHash, faultsFired } = JSON.parse(stdout) as Record<string, unknown>;
     expect(
       await checkProtocol({ protocol: "anti-entropy", swarm: true, seed: 3, seeds: 6 }),
-    ).toEqual({ runs: 6, traceHash, faultsFired });
+    ).toEqual({ runs: 6, traceHash, faultsFired, runsDiedOut: 0 });
+  });
+
+  test("runs 100 seeds with random faults by default", async () => {
+    const { message } = await errorOf({
+      protocol: save(FLOOD),
+      robots: 3,
+      words: 1,
+      shrink: false,
+    });
+    expect(message).toMatch(/^\d+ of 100 seeds failed.* --swarm$/s);
+  });
+
+  test.for<[Partial<ProtocolCheckOptions>, string[]]>([
+    [{ swarm: false }, []],
+    [{ loss: 0.1 }, ["loss"]],
+    [{ faults: DROP_PLAN }, ["loss"]],
+  ])("adds no random faults to %o", async ([options, kinds]) => {
+    const { faultsFired } = await checkProtocol({ protocol: "flood", seeds: 1, ...options });
+    expect(Object.keys(faultsFired)).toEqual(kinds);
+  });
+
+  test("reports the missing words of a protocol that promises no convergence", async () => {
+    const options = { protocol: "flood", loss: 1, seeds: 1 };
+    expect(await checkProtocol(options)).toMatchObject({ runsDiedOut: 1 });
+    const stream = await checkProtocol({ ...options, publishEveryMs: 100 });
+    expect([stream.delivered, stream.runsDiedOut]).toEqual([0, undefined]);
+  });
+
+  test("rejects a stream that missed deliveries despite a promise of convergence", async () => {
+    const options = {
+      protocol: save(FLOOD),
+      publishEveryMs: 100,
+      seeds: 1,
+      swarm: false,
+      shrink: false,
+    };
+    expect((await errorOf({ ...options, loss: 0.9 })).message).toMatch(/^inconclusive.*faultMs/);
+    expect((await errorOf({ ...options, mbitPerSec: 0.001 })).message).toMatch(
+      /^inconclusive.*mbitPerSec$/,
+    );
+    expect((await errorOf({ ...options, loss: 0.9, faultMs: 8000 })).code).toBe(
+      "ERR_PROTOCOL_VIOLATION",
+    );
+    expect(await checkProtocol({ ...options, loss: 0.01 })).toMatchObject({ delivered: 1 });
   });
 
   test("saves the same replay file as the command that it suggests", async () => {
@@ -139,6 +183,7 @@ describe("checkProtocol", () => {
       swarm: true,
       loss: 0.2,
       seed: 2,
+      seeds: 1,
     };
     const [saved, unshrunk] = await Promise.all([
       errorOf({ ...options, out: pathToFileURL(out) }),
@@ -159,6 +204,8 @@ describe("checkProtocol", () => {
       protocol: saveHanging("robot.robotCount < 10"),
       words: 1,
       copies: 1,
+      seeds: 1,
+      swarm: false,
     });
     expect(error.failure).toMatchObject({ robots: 10 });
     expect(error.message).toContain("cut short");
@@ -167,7 +214,7 @@ describe("checkProtocol", () => {
   test("rejects with the line and a command if the protocol throws", async () => {
     expect(await errorOf({ protocol: `${save(PUSH_PROTOCOL)}:fails=true` })).toMatchObject({
       code: "ERR_PROTOCOL_CRASHED",
-      message: expect.stringMatching(/mine\.ts:6.* sim --protocol .* --seed 1$/),
+      message: expect.stringMatching(/mine\.ts:6.* sim --protocol .* --seed 1 --swarm$/),
     });
   });
 
@@ -282,6 +329,7 @@ const CHECK_REFUSALS: Refusal[] = [
   [{ protocol: undefined }, "TYPE", "protocol must be"],
   [{ loss: [0.1] }, "TYPE", "loss must be a number"],
   [{ swarm: true, timeoutMs: 5 }, "VALUE", "cannot use swarm with timeoutMs"],
+  [{ timeoutMs: 5 }, "VALUE", "cannot use timeoutMs with the default random faults"],
   [{ out: import.meta.dirname }, "VALUE", "is a directory"],
 ];
 
