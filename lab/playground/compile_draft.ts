@@ -23,6 +23,12 @@ const UNSUPPORTED_SYNTAX = new Map<unknown, string>([
 ]);
 
 /**
+ * The most console messages of one run. The page's thread handles each of them, so an endless loop
+ * that logs would otherwise freeze the page and its Stop button.
+ */
+const CONSOLE_MESSAGES_MAX = 5000;
+
+/**
  * Compiles a protocol that is written in TypeScript, without running it.
  *
  * @param name The file name for error messages.
@@ -30,7 +36,8 @@ const UNSUPPORTED_SYNTAX = new Map<unknown, string>([
  */
 export function compileDraft(name: string, text: string): ProtocolModule {
   try {
-    const evaluate = bindGlobals(toFunctionBody(stripTypes(text)), console, (body, parameters) =>
+    const code = toFunctionBody(stripTypes(text));
+    const evaluate = bindGlobals(code, limitedConsole(), (body, parameters) =>
       // Unlike `new Function`, an indirect eval adds no lines before the body.
       // oxlint-disable-next-line no-eval
       globalThis.eval(`(function (${parameters.join()}) {${body}})\n//# sourceURL=${name}`),
@@ -40,6 +47,23 @@ export function compileDraft(name: string, text: string): ProtocolModule {
   } catch (error) {
     throw new InvalidValueError(describeLoadError(error, name));
   }
+}
+
+/** Returns a console that warns once at its limit, and drops all later messages. */
+function limitedConsole(): Console {
+  let count = 0;
+  return new Proxy(console, {
+    get(target, key) {
+      const method: unknown = Reflect.get(target, key);
+      if (typeof method !== "function") return method;
+      return (...values: unknown[]): void => {
+        count++;
+        if (count <= CONSOLE_MESSAGES_MAX) method.apply(target, values);
+        else if (count === CONSOLE_MESSAGES_MAX + 1)
+          target.warn("Too many messages. To see the rest, run the file in a terminal.");
+      };
+    },
+  });
 }
 
 /** Removes the types and keeps the line numbers. Node's own stripper is too large for a page. */

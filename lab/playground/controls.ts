@@ -7,7 +7,7 @@ import type { ProtocolChoice } from "../../robots/protocols/choice.ts";
 import { element, find } from "../../ui/web/client/dom.ts";
 import { showSlider } from "../../ui/web/client/fault_controls.ts";
 import { type ControlId, isRevealed } from "./lesson.ts";
-import { hasEffect, isEditable, type Settings } from "./settings.ts";
+import { hasEffect, isEditable, publishEveryMsOf, type Settings } from "./settings.ts";
 
 /**
  * Cluster sizes selectable with the slider. A linear scale would make small clusters hard to
@@ -73,10 +73,11 @@ export function showControls(settings: Settings, protocol: ProtocolChoice | unde
   find("#robots", HTMLInputElement).value = String(SIZES.findLastIndex((size) => size <= robots));
   find("#robots").setAttribute("aria-valuetext", String(robots));
   find("#robots-shown").textContent = String(robots);
+  const values = { ...settings, publishEveryMs: publishEveryMsOf(settings) };
   for (const [name, unit] of SLIDERS) {
-    showSlider(name, settings[name], unit);
+    showSlider(name, values[name], unit);
   }
-  if (settings.publishEveryMs === 0) {
+  if (values.publishEveryMs === 0) {
     find("#publishEveryMs-shown").textContent = "off";
     find("#publishEveryMs").setAttribute("aria-valuetext", "off");
   }

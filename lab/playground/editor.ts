@@ -12,6 +12,7 @@ import {
   indentOnInput,
   syntaxHighlighting,
 } from "@codemirror/language";
+import { searchKeymap } from "@codemirror/search";
 import {
   EditorState,
   type Extension,
@@ -56,6 +57,12 @@ const THEME = [
     ".cm-content": { caretColor: "var(--ink)" },
     ".cm-gutters": { background: "var(--panel)", color: "var(--soft)", border: "none" },
     "&.cm-focused .cm-matchingBracket": { background: "var(--empty)" },
+    ".cm-panels": { background: "var(--panel)", color: "var(--ink)", borderColor: "var(--grid)" },
+    ".cm-search :is(.cm-button, .cm-textfield, label)": { background: "none", font: "inherit" },
+    // This button needs multiple selections, which the editor does not have.
+    ".cm-search [name=select]": { display: "none" },
+    ".cm-searchMatch": { background: "none", outline: "1px solid var(--soft)" },
+    ".cm-searchMatch-selected": { outline: "2px solid var(--know)" },
     ".error-line": { background: "var(--fault-cut)", boxShadow: "inset 3px 0 var(--bad)" },
   }),
   syntaxHighlighting(
@@ -90,6 +97,8 @@ export class ProtocolEditor {
     this.#extensions = [
       // Tab has no binding, so that it moves the focus as it does elsewhere.
       keymap.of([{ key: "Mod-Enter", run: runCommand }, ...defaultKeymap, ...historyKeymap]),
+      // The browser's own search misses most of the text, because only the visible lines are rendered.
+      keymap.of(searchKeymap),
       history(),
       lineNumbers(),
       highlightSpecialChars(),

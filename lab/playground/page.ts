@@ -96,7 +96,7 @@ ${setting("crash", "Permanent crashes", 5)}${setting("crashAtMs", "Time of the c
 <p id="step-changed" class="hint">The lesson describes the original settings. <button type="button" id="step-reset">Restore them</button></p>
 </section>
 <details id="commands" class="advanced"><summary>Reproduce this run in a terminal</summary>
-<p id="download-hint">Download the file, and run this in its directory. If the browser renames the file, use that name.</p>
+<p>Run this in a clone of hearsay, or in a project that has installed it. <span id="download-hint">First download the file and move it there, under the name in the command.</span></p>
 <pre id="command" tabindex="0"></pre><p id="trace"></p>
 <p>With real robots, whose timing differs:</p><pre id="real-command" tabindex="0"></pre></details>
 </div>`);
@@ -105,5 +105,5 @@ const EDITOR = markup(`<section id="editor" aria-labelledby="file-name" hidden>
 <h2 id="file-name"></h2><p id="draft-status" class="hint" role="status"></p>
 <div id="code"></div>
 <div class="row"><button type="button" id="run">Run</button><button type="button" id="stop" disabled>Stop</button><button type="button" id="download">Download</button><button type="button" id="restore">Reset</button></div>
-<p id="shortcuts" class="hint">Ctrl+Enter runs, and Ctrl+] indents (⌘ on a Mac). Tab leaves the editor.</p>
+<p id="shortcuts" class="hint">Ctrl+Enter runs, Ctrl+F finds, and Ctrl+] indents (⌘ on a Mac). Tab leaves the editor.</p>
 </section>`);

@@ -34,7 +34,7 @@ import { shellCommand } from "../../ui/terminal/printable.ts";
 import { endMsMax } from "../simulator/limits.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../simulator/scenario.ts";
 import { roundsAllowed } from "../simulator/swarm.ts";
-import { hasEffect, isEditable, type LIMITS, type Settings } from "./settings.ts";
+import { hasEffect, isEditable, type LIMITS, publishEveryMsOf, type Settings } from "./settings.ts";
 
 /**
  * Time allowed for convergence after the last manual fault starts or ends. It is enough for about
@@ -82,7 +82,7 @@ export function planOf(settings: Settings, protocol = protocolOf(settings)): Pla
   const effective = (name: keyof typeof LIMITS): number | undefined =>
     hasEffect(name, settings, protocol.isObserved) ? settings[name] : undefined;
   const topology = topologyOf(settings);
-  const everyMs = effective("publishEveryMs") || undefined;
+  const everyMs = protocol.isObserved ? undefined : publishEveryMsOf(settings) || undefined;
   const base: RobotScenario = {
     ...DEFAULT_SCENARIO,
     seed,

@@ -53,7 +53,7 @@ export interface Settings extends Readonly<typeof PARAMETER_DEFAULTS> {
   /** Exchange mode; `all` compares every mode side by side. */
   readonly exchange: Exchange | "all";
   readonly fanout: number;
-  /** Time between the words of a stream, or 0 if all words exist at time zero. */
+  /** Time between the words of a stream, or 0 if the user has not asked for a stream. */
   readonly publishEveryMs: number;
   /** Percentage of robots that crash for good. */
   readonly crash: number;
@@ -152,10 +152,18 @@ export function hasEffect(name: string, settings: Settings, isObserved = false):
     case "publishEveryMs":
       return !isObserved;
     case "quietMs":
-      return !isObserved && settings.publishEveryMs === 0;
+      return !isObserved && publishEveryMsOf(settings) === 0;
     default:
       return true;
   }
+}
+
+/**
+ * Returns the time between the run's words, or 0 without a stream. A protocol that needs a stream gets
+ * one here instead of in the settings, so that the next protocol does not inherit it.
+ */
+export function publishEveryMsOf({ protocol, publishEveryMs }: Settings): number {
+  return publishEveryMs || (needsStream({ name: protocol }) ? PUBLISH_STEP_MS : 0);
 }
 
 /** Checks whether a built-in protocol is written as a protocol file. Only anti-entropy is not. */
@@ -244,8 +252,7 @@ export function parseFragment(fragment: string): Settings {
   const parameters = [...params]
     .filter(([name, value]) => name.startsWith(PARAMETER_PREFIX) && value !== "")
     .map(([name, value]) => [name.slice(PARAMETER_PREFIX.length), value] as const);
-  const publishEveryMs =
-    number("publishEveryMs") || (needsStream({ name: protocol }) ? PUBLISH_STEP_MS : 0);
+  const publishEveryMs = number("publishEveryMs");
   // The text of the lesson is true only of anti-entropy that spreads a secret on the complete graph.
   const fitsLesson =
     protocol === DEFAULT_PROTOCOL.name && topology === "complete" && publishEveryMs === 0;
@@ -258,7 +265,6 @@ export function parseFragment(fragment: string): Settings {
     exchange: exchange ?? DEFAULT_SETTINGS.exchange,
     isEditing: params.get("isEditing") === "true",
     parameters: Object.fromEntries(parameters),
-    publishEveryMs,
     lesson: fitsLesson ? number("lesson") : 0,
     faults: faults.slice(0, FAULTS_MAX),
   };

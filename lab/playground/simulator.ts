@@ -24,6 +24,20 @@ import { fileNameOf, type Settings, variantsOf } from "./settings.ts";
 
 const TOO_LARGE = `it is too large for the playground, with more than ${formatThousands(RECORDED_EVENTS_MAX)} messages and ticks; choose fewer robots or words, or run it in a terminal`;
 
+/**
+ * The globals of a worker that Node.js lacks, and that look like a protocol's own variables. A draft
+ * that forgets to declare one, such as a message's `name`, must fail here as it does in a terminal.
+ */
+const WORKER_GLOBALS = [
+  "name",
+  "origin",
+  "location",
+  "close",
+  "caches",
+  "scheduler",
+  "postMessage",
+];
+
 export interface PlaygroundRequest {
   readonly settings: Settings;
   /** The editor's text, if it is open. */
@@ -44,9 +58,13 @@ export type PlaygroundResult = { readonly plans: readonly PlaygroundPlan[] } & (
   | { readonly kind: "problem"; readonly text: string }
 );
 
+const postResult = self.postMessage.bind(self);
+for (let scope: object | null = self; scope !== null; scope = Reflect.getPrototypeOf(scope))
+  for (const name of WORKER_GLOBALS) Reflect.deleteProperty(scope, name);
+
 /** Simulates the settings sent by the page and posts the recordings back. */
 self.addEventListener("message", ({ data }: MessageEvent<PlaygroundRequest>) => {
-  self.postMessage(recordRuns(data), { transfer: [] });
+  postResult(recordRuns(data), { transfer: [] });
 });
 
 function recordRuns({ settings, draft }: PlaygroundRequest): PlaygroundResult {

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 
 import { compileDraft } from "../../../lab/playground/compile_draft.ts";
 import { protocolSources } from "../../../lab/playground/page.ts";
@@ -76,4 +76,17 @@ it.each([
   "const b = new Map<number, Set<number>>().size < 1;",
 ])("both accept %s", (line) => {
   for (const load of loadersOf(line)) expect(load).not.toThrow();
+});
+
+it("logs 5,000 messages for all robots of a draft together, and then one warning", () => {
+  const log = vi.spyOn(console, "log").mockReturnValue();
+  const warn = vi.spyOn(console, "warn").mockReturnValue();
+  onTestFinished(() => void vi.restoreAllMocks());
+  const text = 'for (let i = 1; i <= 3000; i++) console.log("i", i); export default {};';
+  const module = compileDraft("a.ts", text);
+  module.evaluate();
+  module.evaluate();
+  expect(log).toHaveBeenCalledTimes(5000);
+  expect(log).toHaveBeenLastCalledWith("i", 2000);
+  expect(warn).toHaveBeenCalledOnce();
 });

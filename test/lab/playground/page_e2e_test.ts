@@ -445,6 +445,9 @@ describe("playground editor", () => {
       ["let lowest = Infinity;", "let lowest = ;"],
       ["1e-300", "Math.random()"],
       ["sum += data[0]", 'robot.send(99, "half")'],
+      // A worker has these two globals, but Node.js does not.
+      ["weight += data[1]", 'if (name === "half") weight++'],
+      ["weight /= 2", "weight /= origin"],
       ["started.add(id)", "started.push(id)"],
     ] as const) {
       await runDraft(page, PUSH_SUM.replace(original, wrong));
@@ -455,11 +458,47 @@ describe("playground editor", () => {
     expect(errors).toEqual([]);
   });
 
+  it("finds text outside the visible lines, in light and dark", async () => {
+    const { page, errors } = await open("protocol=gossipsub&isEditing=true");
+    await pauseAtStart(page);
+    await page.press(".cm-content", "ControlOrMeta+f");
+    await page.keyboard.type("export default");
+    await page.keyboard.press("Enter");
+    await expectText(page, ".cm-line", "export default gossipsub");
+    for (const colorScheme of ["light", "dark"] as const) {
+      await page.emulateMedia({ colorScheme });
+      await expectAccessible(page);
+    }
+    expect(errors).toEqual([]);
+  });
+
+  it("keeps gossipsub's stream for the next protocol only if the user has set it", async () => {
+    const { page } = await open("protocol=gossipsub&isEditing=true");
+    await expectText(page, "#publishEveryMs-shown", "100 ms");
+    await page.selectOption("#protocol", "flood");
+    await expectText(page, "#command", "flood.ts");
+    expect(await page.textContent("#command")).not.toContain("--publish-every");
+    await page.selectOption("#protocol", "gossipsub");
+    await page.fill("#publishEveryMs", "200");
+    await page.selectOption("#protocol", "flood");
+    await expectText(page, "#command", /flood.ts.*--publish-every 200ms/);
+  });
+
+  it("a draft that sends rounded logarithms has the same trace in a terminal", async () => {
+    const { page } = await open(`${EDITING}&robots=40`);
+    await pauseAtStart(page);
+    await runDraft(page, PUSH_SUM.replace("robot.id", "Math.fround(Math.log(robot.random()))"));
+    await expectText(page, "#curves", "previous run");
+    await expectDownloadRepeats(page);
+  });
+
   it("stops an endless loop, and restores that draft after a reload without running it", async () => {
     const { page, errors } = await open(EDITING);
     for (const draft of [PUSH_SUM.replace("sum /= 2;", "for (;;);"), `for (;;);${PUSH_SUM}`]) {
       await runDraft(page, draft);
       await eventually(async () => (await page.isEnabled("#stop")) && page.workers().length === 1);
+      for (const outdated of ["#problem", "#result", "#trace"])
+        expect(await page.isVisible(outdated), outdated).toBe(false);
       const closed = page.workers()[0]!.waitForEvent("close");
       await page.click("#stop");
       await expectText(page, "#problem", "Stopped");
