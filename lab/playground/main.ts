@@ -36,6 +36,9 @@ import type { PlaygroundResult, SimulatedRun } from "./simulator.ts";
 /** Longest playback of a lesson step, in seconds. A longer run plays at a higher speed. */
 const STEP_DURATION_S_MAX = 10;
 
+/** Matches the functions whose last digit ECMAScript leaves to the engine. */
+const APPROXIMATED_MATH = /\bMath\.(a?(sin|cos|tan)|cbrt|exp|hypot|log|pow)/;
+
 class Playground {
   readonly #player: RunPlayer;
   readonly #simulations: Simulations;
@@ -153,10 +156,9 @@ class Playground {
     if (settings.lesson > 0) this.#runs = [];
     this.#player.hidesFuture = settings.lesson > 0;
     this.#player.legendLabels = legendOf(settings.lesson);
-    this.#simulations.request({
-      settings,
-      draft: settings.isEditing ? this.#editor.submit() : undefined,
-    });
+    const draft = settings.isEditing ? this.#editor.submit() : undefined;
+    find("#rounding").hidden = !APPROXIMATED_MATH.test(draft ?? "");
+    this.#simulations.request({ settings, draft });
     showResults(settings, this.#runs, 0);
   }
 

@@ -98,6 +98,7 @@ ${setting("crash", "Permanent crashes", 5)}${setting("crashAtMs", "Time of the c
 <details id="commands" class="advanced"><summary>Reproduce this run in a terminal</summary>
 <p>Run this in a clone of hearsay, or in a project that has installed it. <span id="download-hint">First download the file and move it there, under the name in the command.</span></p>
 <pre id="command" tabindex="0"></pre><p id="trace"></p>
+<p id="rounding" hidden>Node.js may round functions such as Math.log differently. If a message carries such a result, pass it through Math.fround to get the same trace.</p>
 <p>With real robots, whose timing differs:</p><pre id="real-command" tabindex="0"></pre></details>
 </div>`);
 
