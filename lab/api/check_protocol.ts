@@ -168,7 +168,7 @@ async function checkPlannedRuns(
   const { tally, shrunk } = result;
   if (shrunk === undefined) return summaryOf(plan.series.base, result);
   if (out !== undefined) await saveFailure(target, shrunk, out);
-  throw violationError(tally, shrunk, repeatCommand, out);
+  throw violationError(tally, shrunk, repeatCommand, { replay: out, shrink });
 }
 
 /** @throws ProtocolCheckError if a sweep without a shrunk failure must still not count as a pass. */
@@ -216,14 +216,14 @@ function violationError(
   { found, failures, runs }: Tally,
   shrunk: ShrunkScenario<RobotScenario>,
   repeatCommand: (seed: string) => string,
-  replay: string | undefined,
+  { replay, shrink }: { replay: string | undefined; shrink: boolean },
 ): ProtocolCheckError {
   const { scenario, violation } = shrunk;
   const { seed } = found[0]!;
   const faults = scenario.plan.rules.map(describeRule);
   const lines = [
     `${formatThousands(failures)} of ${pluralize(runs, "seed")} failed, starting with seed ${seed}`,
-    `smallest: ${describeSize(scenario)}${cutShortRemark(shrunk)}`,
+    `${shrink ? "smallest" : "not shrunk"}: ${describeSize(scenario)}${cutShortRemark(shrunk)}`,
     ...faults.map((fault) => `fault: ${fault}`),
     `violation: ${violationText(violation)}`,
     replay === undefined

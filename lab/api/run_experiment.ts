@@ -6,7 +6,7 @@
 import type { UploadCounts } from "../../lib/gossip/network.ts";
 import type { CostPeriod, MeasureName, RowStatus } from "../charts/summary.ts";
 import { costPeriodOf, isObserved } from "../experiment/combination.ts";
-import { reportedRows } from "../experiment/csv.ts";
+import { reportedRows, UNLIMITED_UPLOADS } from "../experiment/csv.ts";
 import { firstRunsCheck } from "../experiment/measure.ts";
 import { planExperiment, SEEDS_DEFAULT } from "../experiment/plan.ts";
 import { RowJournal, type RunBatch } from "../experiment/rows.ts";
@@ -53,7 +53,7 @@ export interface ExperimentRun {
   readonly survivors?: number;
   /** The part of the run that its costs cover. Absent with an observer or a stream. */
   readonly costPeriod?: CostPeriod;
-  /** The signs that the bandwidth was exceeded, if it is limited. */
+  /** The signs that the bandwidth was exceeded, if any combination limits it. */
   readonly uploads?: UploadCounts;
   /** Why the run failed, or what else limits the meaning of its values. */
   readonly notes: readonly string[];
@@ -103,6 +103,7 @@ function runsOf(
   coverage: number,
 ): ExperimentRun[] {
   const subject = subjectOf(batches, journal, coverage);
+  const hasBandwidth = batches.some(({ combination }) => combination.settings.mbitPerSec);
   return batches.flatMap((batch) =>
     reportedRows(batch, journal, subject).map((row) => ({
       settings: { ...batch.combination.cells },
@@ -111,7 +112,7 @@ function runsOf(
       values: row.values,
       ...(row.survivors !== undefined && { survivors: row.survivors }),
       ...(subject.targetCoverage && { costPeriod: costPeriodOf(batch.combination) }),
-      ...(row.uploads && { uploads: { ...row.uploads } }),
+      ...(hasBandwidth && { uploads: { ...UNLIMITED_UPLOADS, ...row.uploads } }),
       notes: row.notes,
       command: row.command,
     })),

@@ -10,7 +10,8 @@ import { type ExperimentSubject, type ExperimentSummary, measureNames } from "..
 import { costPeriodOf } from "./combination.ts";
 import { type ExperimentRow, isUnreached, type RowJournal, type RunBatch } from "./rows.ts";
 
-const UNLIMITED = { dropped: 0, backlog: 0, saturated: 0 };
+/** The upload counts of a run without a bandwidth limit, if other runs have one. */
+export const UNLIMITED_UPLOADS = { dropped: 0, backlog: 0, saturated: 0 };
 
 /** Returns one line for each run. */
 export function csvText(
@@ -40,7 +41,7 @@ export function csvText(
     "command",
   ];
   const records = batches.flatMap((batch) =>
-    reportedRows(batch, journal, summary).map(({ seed, uploads = UNLIMITED, ...row }) => [
+    reportedRows(batch, journal, summary).map(({ seed, uploads = UNLIMITED_UPLOADS, ...row }) => [
       ...Object.values(batch.combination.cells),
       ...ifSecret(summary.targetCoverage),
       batch.mode,

@@ -101,8 +101,14 @@ describe("runExperiment", () => {
       { protocol: ["push-sum:rounds=5", "push-sum:rounds=200"], seed: 7, seeds: 2 },
     ],
     [
-      "--protocol flood --publish-every 50ms --loss 0,0.9 --bandwidth 1Mbit --seeds 2",
-      { protocol: "flood", publishEveryMs: 50, loss: [0, 0.9], mbitPerSec: 1, seeds: 2 },
+      "--protocol flood --publish-every 50ms --loss 0,0.9 --bandwidth 1Mbit,none --seeds 2",
+      {
+        protocol: "flood",
+        publishEveryMs: 50,
+        loss: [0, 0.9],
+        mbitPerSec: [1, undefined],
+        seeds: 2,
+      },
     ],
   ])("returns the rows of the CSV file for %s", async ([flags, options]) => {
     const { rows } = await experiment(`${flags} --jobs 1`);
@@ -194,6 +200,7 @@ describe("checkProtocol", () => {
       failure: { seed: 2, robots: 2, words: 1, replay: out },
     });
     expect(unshrunk.failure).toMatchObject({ robots: 10, replay: undefined });
+    expect(unshrunk.message).toContain("not shrunk: 10 robots");
     const args = /^repeat: .* (sim .*)/m.exec(unshrunk.message)![1]!.split(" ");
     await hearsayInProcess([...args, "--out", "command.json"], { cwd });
     expect(readFileSync(out, "utf8")).toBe(readFileSync(join(cwd, "command.json"), "utf8"));
