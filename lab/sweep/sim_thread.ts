@@ -57,6 +57,7 @@ export class SimThread {
   #waiting: { onReport: (report: TaskResult) => void; reject: (error: Error) => void } | undefined;
   #error: Error | undefined;
   #hasExited = false;
+  #taskCount = 0;
 
   constructor(options: SimThreadOptions = {}) {
     const { simulator, protocolSource, isMuted = false, heapMb = 0, robots = 0 } = options;
@@ -109,6 +110,7 @@ export class SimThread {
     task: Extract<SimulationTask, { readonly kind: K }>,
   ): Promise<Extract<TaskResult, { readonly kind: K }>> {
     if (this.#hasExited) return Promise.reject(this.#error);
+    this.#taskCount += 1;
     return new Promise((resolve, reject) => {
       this.#waiting = {
         reject,
@@ -136,12 +138,14 @@ export class SimThread {
   /** Counts polls instead of measuring time, so that suspending the process is not taken for a hang. */
   #watchForHangs(robots: number): void {
     const observerSecondsMax = CALL_SECONDS_MAX * Math.max(1, robots / OBSERVED_ROBOTS_PER_LIMIT);
-    let lastCall = 0;
+    let lastPosition = "";
     let seconds = 0;
     const timer = setInterval(() => {
       const call = Atomics.load(this.#signals, SIGNAL.currentCall);
-      seconds = call !== 0 && call === lastCall ? seconds + 1 : 0;
-      lastCall = call;
+      // Every run numbers its calls from the start, so the number alone does not identify a call.
+      const position = `${this.#taskCount} ${this.done} ${call}`;
+      seconds = call !== 0 && position === lastPosition ? seconds + 1 : 0;
+      lastPosition = position;
       if (seconds < (call < 0 ? observerSecondsMax : CALL_SECONDS_MAX)) return;
       this.#error ??= new WorkerExitError(
         `${call < 0 ? "its observer" : "one call"} has not returned for ${seconds} s (infinite loop?)`,

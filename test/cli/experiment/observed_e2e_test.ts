@@ -13,6 +13,7 @@ import { RESERVED_NAMES } from "../../../robots/protocols/observer.ts";
 import { listSettings, settingColumn } from "../../../robots/settings.ts";
 import { mean } from "../../../tools/statistics.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
+import { LONG } from "../../support/runs.ts";
 import { hearsayInProcess } from "../in_process.ts";
 import { argumentsFor, experiment, OBSERVED_PROTOCOL, readCsv } from "./support.ts";
 
@@ -248,4 +249,23 @@ test.each([
 ])("refuses %s", async (options, message) => {
   const result = await hearsayInProcess(argumentsFor(options), { cwd: tempDirectory() });
   expect(result).toMatchObject({ code: 2, stderr: expect.stringContaining(message) });
+});
+
+test("does not take the same slow call of successive runs for an endless loop", LONG, async () => {
+  const cwd = tempDirectory();
+  writeFileSync(
+    join(cwd, "slow.mjs"),
+    `export default {
+      parameters: { rounds: 1 },
+      start: () => ({ report: () => 1 }),
+      observe: () => (_, round) => {
+        if (round === 1) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 4000);
+        return { value: 1 };
+      },
+    };`,
+  );
+  const options = "--protocol slow.mjs --robots 2 --jobs 1";
+  expect((await experiment(`${options} --seeds 4`, cwd)).code).toBe(0);
+  // With this many seeds, one task of `sim` covers several runs.
+  expect((await hearsayInProcess(`sim ${options} --seeds 9`.split(" "), { cwd })).code).toBe(0);
 });
