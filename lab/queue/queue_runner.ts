@@ -9,6 +9,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
+import { setTimeout } from "node:timers/promises";
 import { type Job, Queue } from "bullmq";
 import { sleep, withDeadline } from "../../lib/platform/deadline.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -177,7 +178,18 @@ export class QueueRunner implements ExperimentRunner {
     const { coverage, combinations } = this.#options;
     const settings = { coverage, simulations: combinations.map(({ simulation }) => simulation) };
     const pieces = await store.writeSettings(queue.name, settings, signal);
-    let announcedAtMs = -Infinity;
+    const end = new AbortController();
+    const ended = AbortSignal.any([signal, end.signal]);
+    // Announcements have their own loop, because downloading the rows can take minutes.
+    const loops = [
+      this.#announce(queue.name, store, ended),
+      this.#poll(queue, store, pieces, ended),
+    ];
+    await Promise.allSettled(loops.map((loop) => loop.finally(() => end.abort())));
+    await Promise.all(loops);
+  }
+
+  async #poll(queue: Queue, store: QueueStore, pieces: number, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const [{ waiting = 0, active = 0, completed = 0, failed = 0 }, storedPieces] =
         await Promise.all([
@@ -193,21 +205,21 @@ export class QueueRunner implements ExperimentRunner {
         this.#losses += 1;
         return sleep(POLL_INTERVAL_MS);
       }
-      if (performance.now() - announcedAtMs >= ANNOUNCE_INTERVAL_MS) {
-        announcedAtMs = performance.now();
-        await this.#announce(queue.name, store);
-      }
       await this.#enqueue(queue);
       if (completed <= FETCHED_JOBS_MAX && !signal.aborted) await sleep(POLL_INTERVAL_MS);
     }
   }
 
-  async #announce(id: string, store: QueueStore): Promise<void> {
-    const hasIdleWorker = this.#workers.some((worker) => "isIdle" in worker && worker.isIdle);
-    const workers = await store.announceExperiment({ ...this.#description, id, hasIdleWorker });
-    this.#workers = workers.flatMap(({ answers, ...worker }) =>
-      answers[id] ? [{ ...worker, ...answers[id] }] : [],
-    );
+  async #announce(id: string, store: QueueStore, signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      const hasIdleWorker = this.#workers.some((worker) => "isIdle" in worker && worker.isIdle);
+      const workers = await store.announceExperiment({ ...this.#description, id, hasIdleWorker });
+      this.#workers = workers.flatMap(({ answers, ...worker }) =>
+        answers[id] ? [{ ...worker, ...answers[id] }] : [],
+      );
+      // The wait rejects only if the signal aborts.
+      await setTimeout(ANNOUNCE_INTERVAL_MS, undefined, { signal }).catch(() => {});
+    }
   }
 
   async #enqueue(queue: Queue): Promise<void> {
@@ -229,7 +241,9 @@ export class QueueRunner implements ExperimentRunner {
     const ids = await this.#retry(() => queue.getRanges([state], 0, FETCHED_JOBS_MAX - 1, true));
     const collected = ids.map(async (id) => {
       const job = await this.#retry(() => queue.getJob(id));
-      const text = job && (state === "failed" ? job.failedReason : await store.takeRow(job));
+      const text =
+        job &&
+        (state === "failed" ? job.failedReason : await store.takeRow(job, this.#stopping.signal));
       if (text === undefined) return false;
       // After a failover, Redis may have a job again that was already collected.
       const run = this.#pending.get(id);

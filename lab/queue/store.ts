@@ -49,7 +49,7 @@ redis.call('PEXPIRE', KEYS[1], ${KEY_TTL_MS})`;
 const count = z.int().nonnegative();
 const id = z.string().regex(/^[0-9a-f]{16}$/);
 
-/** Other versions of hearsay read both announcements in order to report the mismatch. */
+/** Other versions of hearsay read the announcements to report the mismatch, so a new field needs a default. */
 const experimentAnnouncement = z.object({
   /** The name of the experiment's BullMQ queue. */
   id,
@@ -58,7 +58,7 @@ const experimentAnnouncement = z.object({
   codeHash: z.string(),
   protocolFiles: z.array(z.object({ name: z.string(), sha256: z.string() })),
   /** If a worker is idle, the others return the jobs that they have no room to start. */
-  hasIdleWorker: z.boolean(),
+  hasIdleWorker: z.boolean().default(false),
 });
 
 const acceptance = z.object({
@@ -134,6 +134,7 @@ export interface QueuedSettings {
 export class QueueStore {
   readonly #redis: RedisClient;
   readonly #send: <T>(command: () => Promise<T>) => Promise<T>;
+  #lastTransfer: Promise<unknown> = Promise.resolve();
 
   /** @param send Performs one round trip, which it may repeat. */
   constructor(redis: RedisClient, send = <T>(command: () => Promise<T>): Promise<T> => command()) {
@@ -188,17 +189,27 @@ export class QueueStore {
   async writeRow(job: Job, row: ExperimentRow, signal: AbortSignal): Promise<unknown> {
     const json = JSON.stringify(row);
     if (json.length < PIECE_BYTES) return row;
-    await this.#write(rowKey(job.queueName, job.id!), json, signal);
+    await this.#inTurn(() => this.#write(rowKey(job.queueName, job.id!), json, signal));
     return STORED_ROW;
   }
 
   /** Returns the row of a completed job as JSON, or `undefined` if Redis no longer has it. */
-  async takeRow({ queueName, id: jobId, returnvalue }: Job): Promise<string | undefined> {
+  async takeRow(
+    { queueName, id: jobId, returnvalue }: Job,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
     if (returnvalue !== STORED_ROW) return JSON.stringify(returnvalue);
     const key = rowKey(queueName, jobId!);
-    const json = await this.#read(key);
+    const json = await this.#inTurn(() => this.#read(key, signal));
     await this.#send(() => this.#redis.del(key));
     return json;
+  }
+
+  /** Moves one row at a time, so that a lock renewal or an announcement waits for only one piece. */
+  #inTurn<T>(transfer: () => Promise<T>): Promise<T> {
+    const result = this.#lastTransfer.then(transfer, transfer);
+    this.#lastTransfer = result;
+    return result;
   }
 
   /** Stores a text in numbered pieces, of which only the last is short. Returns their number. */
@@ -212,9 +223,10 @@ export class QueueStore {
     return pieces;
   }
 
-  async #read(key: string): Promise<string | undefined> {
+  async #read(key: string, signal?: AbortSignal): Promise<string | undefined> {
     const pieces: Buffer[] = [];
     for (;;) {
+      signal?.throwIfAborted();
       const piece = await this.#send(() => this.#redis.hgetBuffer(key, String(pieces.length)));
       if (piece === null) return undefined;
       pieces.push(piece);

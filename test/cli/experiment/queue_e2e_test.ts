@@ -364,12 +364,13 @@ test("workers leave a suspended experiment, and return when it continues", LONG,
   await expectLocalResult(queued, SCRIPTED);
 });
 
-test("a row arrives although its upload takes longer than a lock lasts", LONG, async () => {
+test("large rows cross a slow link without losing a lock or a worker", LONG, async () => {
   const { url } = await startRedis();
   using link = await slowLink(url, 1);
-  startWorker(link.url);
-  const flags = `${SCRIPTED}:rounds=30000 --seeds 1`;
-  await expectLocalResult(startQueued(url, flags), flags);
+  const worker = startWorker(link.url, "--jobs 16");
+  const flags = `${SCRIPTED}:rounds=3000 --seeds 16`;
+  await expectLocalResult(startQueued(link.url, flags), flags);
+  expect(worker.stderr().match(/experiment-joined|run-stalled/g)).toEqual(["experiment-joined"]);
 });
 
 test("a worker waits for an unreachable Redis, but not for one that rejects it", async () => {
