@@ -96,7 +96,7 @@ export const experimentQueue: Benchmark = {
     const queue = ["--queue", `--redis=${redisUrl}`];
     const rounds = quick ? 1 : 3;
     try {
-      const robots = quick ? 100 : 15_000;
+      const robots = quick ? 100 : 40_000;
       const runs = quick ? 4 : 60;
       const options = [`--robots=${robots}`, `--seeds=${runs}`];
       progress(`${runs} runs of ${figure(robots)} robots`);
