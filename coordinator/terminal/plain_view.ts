@@ -66,7 +66,11 @@ export class PlainView implements RunDisplay {
       if (text !== undefined) this.#line(view, text, event.atMs ?? nowMs);
     }
     // The coordinator says what follows a lost attempt.
-    if (view.state === "lost") return;
+    if (view.state === "lost") {
+      // The next attempt may reach the same status before its first line is due.
+      this.#lastStatus = undefined;
+      return;
+    }
     const pause = describePause(view);
     if (pause === undefined && nowMs - this.#lastMs < PROGRESS_MS) return;
     this.#lastMs = nowMs;

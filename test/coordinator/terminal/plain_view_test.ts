@@ -38,6 +38,17 @@ test("prints progress at most once per second, and only if it has changed", () =
   ]);
 });
 
+test("prints the progress of a new attempt even if it equals that of the lost one", () => {
+  const { view, lines } = setUp();
+  const converged = viewOf({ known: [20] });
+  view.update(converged, []);
+  view.update({ ...converged, state: "lost" }, []);
+  view.note("starting attempt 2");
+  vi.advanceTimersByTime(1000);
+  view.update(converged, []);
+  expect(lines().at(-1)).toContain("1 of 1 robots know every word");
+});
+
 test("prints the time at which each event happened, however late it arrives", () => {
   const { view, lines } = setUp();
   vi.advanceTimersByTime(900);
