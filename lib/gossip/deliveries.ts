@@ -1,6 +1,6 @@
 /**
  * The schedule of a stream of words, and the measurement of their deliveries, which
- * docs/robots/streams.md defines. Real and simulated runs fill the same {@linkcode DeliveryTally}.
+ * docs/lab/streams.md defines. Real and simulated runs fill the same {@linkcode DeliveryTally}.
  *
  * @module
  */

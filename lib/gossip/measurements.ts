@@ -1,5 +1,5 @@
 /**
- * The measurements of a gossip run, which docs/robots/measurements.md defines. Real and simulated
+ * The measurements of a gossip run, which docs/lab/measurements.md defines. Real and simulated
  * robots fill the same {@linkcode GossipTimeline}, and every figure is computed and worded here.
  *
  * @module

@@ -1,5 +1,5 @@
 /**
- * The numbers that a protocol's observer has returned, which docs/robots/observers.md describes.
+ * The numbers that a protocol's observer has returned, which docs/lab/observers.md describes.
  *
  * @module
  */

@@ -11,7 +11,7 @@ it("`deno task start` reconstructs the secret, also with a user's protocol, and 
   const project = await ConsumerProject.install("deno@2.9.6");
   onTestFinished(() => project.remove());
   const task = ["task", "--config", join(import.meta.dirname, "../../deno.json"), "start"];
-  const tutorial = join(import.meta.dirname, "../../docs/robots/protocol_tutorial.md");
+  const tutorial = join(import.meta.dirname, "../../docs/lab/protocol_tutorial.md");
   project.write("mine.ts", blocksOf(readFileSync(tutorial, "utf8"), ["ts"]).at(-1)!);
   for (const protocol of [
     "anti-entropy:exchange=pull:fanout=1",

@@ -206,7 +206,7 @@ test("the guide to gossipsub's degree shows the figures of its experiments", LON
 });
 
 test("the tutorial's flooding fails under loss, and once repaired wins on real robots", async () => {
-  const tutorial = new Tutorial("robots/protocol_tutorial");
+  const tutorial = new Tutorial("lab/protocol_tutorial");
   tutorial.saveFile();
   for (const exitCode of [0, 1, 1]) await expectOnScreen(tutorial, exitCode);
   tutorial.saveFile();
@@ -218,7 +218,7 @@ test("the tutorial's flooding fails under loss, and once repaired wins on real r
 
 /** Follows the averaging tutorial up to its real run. */
 async function expectAverageRepaired(): Promise<Tutorial> {
-  const tutorial = new Tutorial("robots/averaging_tutorial");
+  const tutorial = new Tutorial("lab/averaging_tutorial");
   for (let version = 1; version <= 2; version++) {
     tutorial.saveFile();
     await expectOnScreen(tutorial, 0);
@@ -238,7 +238,7 @@ test("the tutorial's repaired average is right on real robots", LONG, async () =
 });
 
 test("the examples in the guide to observers work", async () => {
-  const guide = new Tutorial("robots/observers");
+  const guide = new Tutorial("lab/observers");
   const expectOutput = async (code: number, pattern: RegExp): Promise<void> =>
     expect(await guide.start().finished).toMatchObject({
       code,
@@ -258,7 +258,7 @@ test.each([
   ["protocols", 3, /hops\.ts:ttl=5:fanout=3[^]*died out in 20 of 20/],
   ["topologies", 1, /6 robots[^]*barbell\.txt \(7 edges\)/],
 ])("the examples in the guide to %s work", async (name, commandsBeforeFile, output) => {
-  const guide = new Tutorial(`robots/${name}`);
+  const guide = new Tutorial(`lab/${name}`);
   for (let i = 0; i < commandsBeforeFile; i++) expect((await guide.start().finished).code).toBe(0);
   guide.saveFile();
   expect(await guide.start().finished).toMatchObject({

@@ -1,6 +1,6 @@
 /**
  * Compares every collection with a plain model, through the public API and with thousands of keys.
- * docs/mesh/simulation.md lists the sizes that this test must cross.
+ * docs/contributing/mesh_simulation.md lists the sizes that this test must cross.
  */
 import assert from "node:assert/strict";
 import { describe, test } from "vitest";

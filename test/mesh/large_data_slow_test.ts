@@ -1,5 +1,5 @@
 /**
- * Random workloads that fill the mesh's largest buffers and windows. docs/mesh/simulation.md lists the
+ * Random workloads that fill the mesh's largest buffers and windows. docs/contributing/mesh_simulation.md lists the
  * sizes that these tests must cross.
  */
 import { describe, expect, test } from "vitest";

@@ -1,7 +1,7 @@
 /**
  * `npm run simulate`: runs the simulations that test hearsay's own main job, mesh, chat and scores
- * server. Sweeps, shrinking and replay work as in `hearsay sim`. See docs/robots/simulation.md
- * and docs/mesh/simulation.md.
+ * server. Sweeps, shrinking and replay work as in `hearsay sim`. See docs/contributing/job_simulation.md
+ * and docs/contributing/mesh_simulation.md.
  *
  * @module
  */

@@ -108,7 +108,7 @@ describe("mutation testing", () => {
     LONG,
     async () => {
       const tasks = PROTOCOL_MUTANTS.map((mutant) => taskOf(mutant, editsOf(mutant)));
-      // The hardest of these needs 625 seeds; see docs/results/mutants.md.
+      // The hardest of these needs 625 seeds; see docs/contributing/mutants.md.
       const found = await runMutants(tasks, { seeds: 1000, jobs: JOBS });
       expect(found.map(({ checker }) => checker)).toEqual([
         "neighbors_only",

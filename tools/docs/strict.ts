@@ -1,5 +1,5 @@
 /**
- * `npm run docs:strict`: regenerates docs/results/strict.md, which lists the recorded histories on which strict
+ * `npm run docs:strict`: regenerates docs/contributing/strict.md, which lists the recorded histories on which strict
  * and compat mode disagree.
  *
  * @module
@@ -8,4 +8,4 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { strictPage } from "./strict_page.ts";
 
-writeFileSync(join(import.meta.dirname, "../../docs/results/strict.md"), strictPage());
+writeFileSync(join(import.meta.dirname, "../../docs/contributing/strict.md"), strictPage());

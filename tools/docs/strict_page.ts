@@ -1,5 +1,5 @@
 /**
- * Builds docs/results/strict.md by checking every recorded history in both compat and strict mode.
+ * Builds docs/contributing/strict.md by checking every recorded history in both compat and strict mode.
  *
  * @module
  */

@@ -20,7 +20,7 @@ import { tempDirectory } from "../../support/hearsay.ts";
 import { blocksOf } from "../../support/markdown.ts";
 import { LONG } from "../../support/runs.ts";
 
-const FLOOD = blocksOf(readGuide("robots/protocol_tutorial.md"), ["ts"])[0]!;
+const FLOOD = blocksOf(readGuide("lab/protocol_tutorial.md"), ["ts"])[0]!;
 
 const DROP_PLAN = { rules: [{ kind: "loss", rate: 0.1 }] } as const;
 

@@ -1,6 +1,6 @@
 /**
  * The simulation of the main job: `hearsay run` and `hearsay host` as the package ships them, with
- * their robot processes, BullMQ and a real Redis. See docs/robots/simulation.md.
+ * their robot processes, BullMQ and a real Redis. See docs/contributing/job_simulation.md.
  *
  * @module
  */
