@@ -1,17 +1,59 @@
 /**
- * The layout of `--help`, and the `hearsay help` command.
+ * The layout of `-h` and `--help`, and the `hearsay help` command.
  *
  * @module
  */
-import { type Argument, Command, type HelpConfiguration, type Option } from "commander";
+import { type Argument, Command, type Help, type HelpConfiguration, type Option } from "commander";
 import { UserError } from "../lib/platform/user_error.ts";
 import { COLUMNS_DEFAULT, definitionLines, wrapText } from "../ui/terminal/wrap.ts";
 
 /** A longer option gets its own line, so that it does not narrow every description. */
 const TERM_COLUMNS_MAX = 28;
 
+const COMMON_OPTIONS = "Common options:";
+
+/**
+ * A command with too many options for one screen. `-h` shows its common options and its first
+ * examples, and `--help` shows everything.
+ */
+export class CommandWithShortHelp extends Command {
+  /** Adds the text that follows the options. `-h` shows only its first paragraph. */
+  addExamples(text: string): this {
+    const hint = `For all options and more examples: hearsay ${this.name()} --help`;
+    const shortText = `${text.split("\n\n")[0]}\n\n${hint}`;
+    return this.addHelpText("after", () => (this.#wantsShortHelp() ? shortText : text));
+  }
+
+  override createHelp(): Help {
+    const help = super.createHelp();
+    if (!this.#wantsShortHelp()) return help;
+    help.commandDescription = () => `${this.summary()}.`;
+    help.visibleArguments = () => [];
+    help.visibleOptions = () =>
+      this.options.filter(({ helpGroupHeading }) => helpGroupHeading === COMMON_OPTIONS);
+    return help;
+  }
+
+  #wantsShortHelp(): boolean {
+    // Commander treats both flags as one option, but leaves them among the unparsed arguments.
+    return this.args.includes("-h") && !this.args.includes("--help");
+  }
+}
+
+/** Gives a command the help option and the standard layout. */
+export function configureHelp(command: Command): Command {
+  const description =
+    command instanceof CommandWithShortHelp
+      ? "show this help; -h shows only the common options"
+      : "show this help";
+  return command
+    .helpCommand(false)
+    .helpOption("-h, --help", description)
+    .configureHelp(helpLayout(command));
+}
+
 /** Returns the layout of a command's help, which has the same width on a terminal and in a pipe. */
-export function helpLayout(command: Command): HelpConfiguration {
+function helpLayout(command: Command): HelpConfiguration {
   // Every option of `run` has a variable, which its help says once.
   const showsVariables = command.name() !== "run";
   return {

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { Command, Option } from "commander";
+import { type Command, Option } from "commander";
+import { CommandWithShortHelp } from "../help.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
 import { checkRequirements, runRequirements } from "../../redis_server/requirements.ts";
@@ -135,8 +136,7 @@ export function runCommand(): Command {
     .option("--no-live", "print plain log lines instead of a live display")
     .addOption(logLevelOption("write logs to stderr instead of log.jsonl, from this level"));
   return withPageOptions(command, 0)
-    .addHelpText(
-      "after",
+    .addExamples(
       `
 Examples:
   hearsay run
@@ -144,6 +144,8 @@ Examples:
   hearsay run --robots 20 --loss 0.3 --kill-every 200ms
   hearsay run --secret-file picture.png --chunk-bytes 4096 --out copy.png
   hearsay run --robots 10000 --wait-for-all
+
+Measure a protocol with an observer, or a stream of words:
   hearsay run --protocol push-sum --watch
   hearsay run --protocol flood --publish-every 100ms --words 20
 
@@ -170,7 +172,7 @@ was measured to its end, or you ended a run with --control; 1 failure;
 }
 
 /** Binds every option that takes a value to a HEARSAY_* environment variable. */
-class RunCommand extends Command {
+class RunCommand extends CommandWithShortHelp {
   override addOption(option: Option): this {
     // Bind the environment variable before adding the option, because Commander ignores bindings
     // made later.

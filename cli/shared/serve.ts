@@ -19,7 +19,7 @@ export interface PageFlags extends Partial<ListenOptions> {
  * Adds the options of a command that serves a page. They do not read `HEARSAY_BIND`, which belongs
  * to a mesh node.
  */
-export function withPageOptions(command: Command, defaultPort = PAGE_PORT_DEFAULT): Command {
+export function withPageOptions<T extends Command>(command: T, defaultPort = PAGE_PORT_DEFAULT): T {
   const defaultText = defaultPort === 0 ? "a free port" : `${LOOPBACK}:${defaultPort}`;
   return (
     command

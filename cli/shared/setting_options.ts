@@ -27,7 +27,7 @@ const PLACEHOLDERS: Readonly<Record<NamedSetting["type"], string>> = {
 };
 
 /** Adds the settings of a mode in their groups, to which the command may add options of its own. */
-export function addSettingOptions(command: Command, mode: RunMode): Command {
+export function addSettingOptions<T extends Command>(command: T, mode: RunMode): T {
   for (const setting of listSettings(mode))
     command.optionsGroup(`${setting.group}:`).addOption(settingOption(setting));
   return command;

@@ -94,6 +94,24 @@ describe.each(commands)("%s", (path, command) => {
   });
 });
 
+test.each(["run", "sim", "experiment"])(
+  "hearsay %s -h shows the common options and the first examples of --help",
+  async (name) => {
+    const flagsOf = (text: string) => text.match(/(?<=^ {2})--[a-z-]+/gm);
+    const full = await helpOf([name]);
+    const section = (heading: string) => full.split("\n\n").find((p) => p.startsWith(heading))!;
+    const { code, stdout } = await hearsayInProcess([name, "--robots", "5", "-h"]);
+    expect(code).toBe(0);
+    expect(flagsOf(stdout)).toEqual(flagsOf(section("Common options:")));
+    expect(stdout.split("\n\n").slice(-2)).toEqual([
+      section("Examples:"),
+      expect.stringContaining(`hearsay ${name} --help`),
+    ]);
+    expect(stdout).not.toMatch(/.{81}/);
+    expect((await hearsayInProcess([name, "-h", "--help"])).stdout).toBe(full);
+  },
+);
+
 test("hearsay --help groups the commands and says where to start", async () => {
   expect(program.commands.filter((command) => !command.helpGroup())).toEqual([]);
   expect(await helpOf([])).toMatch(/Start here\.[^]*--control[^]*playground/);
