@@ -1,6 +1,6 @@
 /**
  * The predictions of epidemic theory, for the scenarios that meet its assumptions.
- * docs/results/theory.md lists the sources, and compares the predictions with measurements.
+ * docs/results/gallery.md has experiments that print these predictions.
  *
  * @module
  */
@@ -58,7 +58,7 @@ export function predict(
   return {
     values: { residue: (1 - copies / robots) * Math.exp(-traffic) },
     source:
-      "If rumors are pushed to random peers, the residue is about exp(-traffic) (Demers et al. 1987).",
+      "If rumors are pushed to random peers, the residue is about exp(-traffic).",
   };
 }
 
@@ -85,8 +85,8 @@ function isUniformLoss(rule: Rule): boolean {
 }
 
 /**
- * Iterates the expected number of uninformed robots (Pittel 1987, "On Spreading a Rumor"). Given I
- * informed robots and the fanout f, a robot stays uninformed for a round with probability
+ * Iterates the expected number of uninformed robots. Given I informed robots and the fanout f, a
+ * robot stays uninformed for a round with probability
  *
  * ```text
  * (1 - pull I / (n - 1))^f (1 - push f / (n - 1))^I
@@ -123,7 +123,7 @@ function predictSpread(
   return {
     values,
     source:
-      "The predicted rounds and traffic follow the expected number of informed robots from round to round (Pittel 1987).",
+      "The predicted rounds and traffic follow the expected number of informed robots from round to round.",
   };
 }
 

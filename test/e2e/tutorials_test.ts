@@ -170,19 +170,19 @@ test("the README's redis-cli commands show who learned what and who won", async 
 test("the README's experiment runs the protocol that it shows, and agrees with theory", async () => {
   const [readme, results, protocol] = [
     "README.md",
-    "docs/results/theory.md",
+    "docs/results/gallery.md",
     "docs/examples/forward.mjs",
   ].map((path) => readFileSync(join(ROOT, path), "utf8"));
   expect(readme).toContain(protocol);
   const [command] = /(?<=^npx hearsay )experiment [^`]*\.csv/m.exec(readme!)!;
   expect(results).toContain(command);
-  const { cwd } = new Tutorial("results/theory");
+  const { cwd } = new Tutorial("results/gallery");
   const { stdout, stderr } = await hearsay(command.split(/[\s\\]+/), { cwd });
   const rows = [...stdout.matchAll(/^ *([\d.]+) +(\d) +\d+\/\d+ +([\d.]+) ± ([\d.]+)/gm)];
   expect(rows).toHaveLength(15);
   expect(stderr).not.toContain("warning");
   for (const row of rows) {
-    expect(results).toContain(row[0]);
+    expect(results).toContain(`| ${row[1]} | ${row[2]} | ${row[3]} ± ${row[4]} |`);
     const [, loss, fanout, residue, margin] = row.map(Number);
     let predicted = 0;
     for (let step = 0; step < 1000; step++)

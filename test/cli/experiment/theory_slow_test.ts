@@ -1,9 +1,8 @@
 /** Compares the results of experiments with epidemic theory. */
-import { copyFileSync, readFileSync } from "node:fs";
+import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { summaryTables } from "../../../cli/experiment/report.ts";
 import { predict } from "../../../lab/experiment/theory.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { mean, sum } from "../../../tools/statistics.ts";
@@ -147,14 +146,3 @@ test("each tenfold size adds the same rounds on a random regular graph", LONG, a
   const [small = NaN, medium = NaN, large = NaN] = meanRounds(output);
   expect(Math.abs((large - medium) / (medium - small) - 1)).toBeLessThan(0.2);
 });
-
-test.each(["rounds", "shape", "protocols"])(
-  "the theory page shows the table that its command for %s.csv prints",
-  LONG,
-  async (name) => {
-    const page = readFileSync(new URL("../../../docs/results/theory.md", import.meta.url), "utf8");
-    const [, options] = new RegExp(`hearsay experiment ([^\`]*) --out ${name}`).exec(page)!;
-    const { summary } = await experiment(options!.replaceAll(/[\s\\]+/g, " "));
-    expect(page).toContain(summaryTables(summary, {})[0]!.join("\n"));
-  },
-);

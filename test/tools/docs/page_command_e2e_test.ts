@@ -1,14 +1,18 @@
 /**
- * Tests the command-line handling of the scripts that generate measurement pages.
+ * Tests the scripts that generate measurement pages.
  *
  * @module
  */
 import { execFile } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, test } from "vitest";
+import { ROOT } from "../../../tools/entries.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
+import { LONG } from "../../support/runs.ts";
 
-describe.each(["experiments", "reconciliation"])("npm run docs:%s", (name) => {
+describe.each(["gallery", "reconciliation"])("npm run docs:%s", (name) => {
   const script = join(import.meta.dirname, `../../../tools/docs/${name}.ts`);
 
   test("prints usage with --help", async () => {
@@ -24,3 +28,14 @@ describe.each(["experiments", "reconciliation"])("npm run docs:%s", (name) => {
     });
   });
 });
+
+test("the gallery and its charts match the output of npm run docs:gallery", LONG, async () => {
+  const out = tempDirectory();
+  await promisify(execFile)(process.execPath, [join(ROOT, "tools/docs/gallery.ts"), "--out", out]);
+  expect(readGallery(join(ROOT, "docs/results"))).toEqual(readGallery(out));
+});
+
+function readGallery(cwd: string): Record<string, string> {
+  const names = globSync("gallery*", { cwd });
+  return Object.fromEntries(names.map((name) => [name, readFileSync(join(cwd, name), "utf8")]));
+}
