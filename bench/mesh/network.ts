@@ -4,12 +4,13 @@
  *
  * @module
  */
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { track } from "../peer.ts";
 
 export const NO_NAMESPACES = "counting bytes needs user namespaces, unshare, nsenter and ip";
+export const NO_FIREWALL = "dropping packets needs user namespaces, unshare, nsenter, ip and nft";
 
 const UNSHARE_ARGS = ["--map-root-user", "--net", "sh", "-c"];
 const SETUP = "ip link set lo up && command -v nsenter";
@@ -30,6 +31,11 @@ export class Network {
     return new Network(holder);
   }
 
+  /** Returns whether {@linkcode Network.drop} works on this machine. */
+  static canDrop(): boolean {
+    return spawnSync("unshare", [...UNSHARE_ARGS, `${SETUP} && nft list tables`]).status === 0;
+  }
+
   /** Prefix for a command line that runs a program in this network. */
   get launcher(): string[] {
     if (this.#holder === undefined) return [];
@@ -41,6 +47,16 @@ export class Network {
     if (this.#holder === undefined) return Number.NaN;
     const counters = readFileSync(`/proc/${this.#holder.pid}/net/dev`, "utf8");
     return Number(/\blo:\s*(\d+)/.exec(counters)![1]);
+  }
+
+  /** Drops a random fraction of a protocol's packets on arrival, so that senders see no error. */
+  drop(protocol: "udp" | "tcp", fraction: number): void {
+    const [command, ...args] = this.launcher;
+    // Without a namespace, the rule would change the machine's own firewall.
+    if (command === undefined) throw new Error(NO_FIREWALL);
+    const rule = `ip protocol ${protocol} numgen random mod 100 <= ${Math.round(100 * fraction) - 1} drop`;
+    const table = `table ip loss { chain input { type filter hook input priority 0; ${rule}; }; }`;
+    execFileSync(command, [...args, "nft", table]);
   }
 
   close(): void {

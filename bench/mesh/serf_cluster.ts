@@ -66,16 +66,25 @@ export class SerfCluster {
    */
   async crashAndRestart(): Promise<DetectionTimes> {
     const victim = this.#agents[Math.floor(Math.random() * this.#agents.length)]!;
-    for (const agent of this.#agents) agent.suspectedAtMs.clear();
+    for (const agent of this.#agents) agent.suspicions = [];
     const startMs = performance.now();
     await this.#crash(victim);
-    const verdictS = (performance.now() - startMs) / 1000;
-    const timesMs = this.#agents.flatMap((agent) => agent.suspectedAtMs.get(victim.id) ?? []);
+    const verdictS = Math.round(performance.now() - startMs) / 1000;
+    const timesMs = this.#agents.flatMap(
+      (agent) => agent.suspicions.find(({ id }) => id === victim.id)?.atMs ?? [],
+    );
     if (timesMs.length === 0) throw new Error(`no Serf agent logged a suspicion of ${victim.id}`);
     await sleep(DRAIN_MS);
     await this.#join(victim.id, victim.address);
     await sleep(DRAIN_MS);
-    return { suspicionS: (Math.min(...timesMs) - startMs) / 1000, verdictS };
+    return { suspicionS: Math.round(Math.min(...timesMs) - startMs) / 1000, verdictS };
+  }
+
+  /** Counts the probes that fail within the next `durationMs`. */
+  async countSuspicions(durationMs: number): Promise<number> {
+    for (const agent of this.#agents) agent.suspicions = [];
+    await sleep(durationMs);
+    return this.#agents.flatMap((agent) => agent.suspicions).length;
   }
 
   stop(): void {
@@ -107,8 +116,8 @@ type Condition = (liveMembers: ReadonlySet<string>) => boolean;
 class Agent {
   readonly id: string;
   readonly address: string;
-  /** The time of this agent's first failed probe of each member. */
-  readonly suspectedAtMs = new Map<string, number>();
+  /** The target and the time of each failed probe. */
+  suspicions: { id: string; atMs: number }[] = [];
   readonly #process: ChildProcess;
   readonly #members = new Set<string>();
   readonly #events = new EventEmitter();
@@ -133,8 +142,7 @@ class Agent {
 
   #onLogLine(line: string): void {
     const suspect = /Suspect (\S+) has failed/.exec(line)?.[1];
-    if (suspect !== undefined && !this.suspectedAtMs.has(suspect))
-      this.suspectedAtMs.set(suspect, performance.now());
+    if (suspect !== undefined) this.suspicions.push({ id: suspect, atMs: performance.now() });
     const [, event, id] = /EventMember(Join|Failed): (\S+)/.exec(line) ?? [];
     if (id === undefined) return;
     if (event === "Join") this.#members.add(id);

@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 
+import type { RecordedSerf } from "../../../bench/agreement_serf.ts";
 import type { GossipResult } from "../../../lib/gossip/result.ts";
 import { mean } from "../../../tools/statistics.ts";
 import { experiment } from "../../cli/experiment/support.ts";
@@ -21,6 +22,10 @@ interface Data {
   readonly probe?: { origin: number; target: number; sentMs: number };
   readonly updates: { id: number; status: number }[];
 }
+
+const SERF = JSON.parse(
+  readFileSync(new URL("../../../docs/results/serf.json", import.meta.url), "utf8"),
+) as RecordedSerf;
 
 /** Simulates one run. Robots are numbered from 1 in its steps, as they are in SWIM's messages. */
 async function trace(options: string, protocol = "swim") {
@@ -48,20 +53,28 @@ function faults(...rules: object[]): string {
 }
 
 test("predicts the recorded times of Serf within 0.6 s, and the first suspicion matches its formula", async () => {
-  const page = readFileSync(new URL("../../../docs/results/serf.md", import.meta.url), "utf8");
-  const [suspicionS, verdictS] = Array.from(page.matchAll(/([\d.]+) ± \S+ s Serf/g), ([, text]) =>
-    Number(text),
-  );
+  const suspicionS = mean(SERF.kills.map((kill) => kill.suspicionS));
+  const verdictS = mean(SERF.kills.map((kill) => kill.verdictS));
   const { summary } = await experiment(
     `--protocol swim --robots 32 --crash 0.03 --crash-at 1s --seeds ${runs(60, 3000)}`,
   );
   const { suspicion_s: suspicion, verdict_s: verdict } = summary.combinations[0]!.estimates;
-  expect(Math.abs(suspicion!.mean - suspicionS!)).toBeLessThan(0.6);
-  expect(Math.abs(verdict!.mean - verdictS!)).toBeLessThan(0.6);
+  expect(Math.abs(suspicion!.mean - suspicionS)).toBeLessThan(0.6);
+  expect(Math.abs(verdict!.mean - verdictS)).toBeLessThan(0.6);
   // Each of 31 robots probes the victim with probability 1/31 per period, at a random phase. The
   // probe fails a period later, and is observed after another half of an interval, on average.
   const waitS = ((31 / 32) * (1 - (30 / 31) ** 32)) / (1 - (30 / 31) ** 31);
   expect(Math.abs(suspicion!.mean - (waitS + 1.05))).toBeLessThan(2 * suspicion!.margin!);
+});
+
+test("predicts the recorded false suspicions of Serf without TCP within 20%", async () => {
+  const { summary } = await experiment(
+    `--protocol swim:rounds=1200:observeEvery=100 --gossip-interval 50ms --robots ${SERF.agents} --loss ${SERF.loss} --seeds 3`,
+  );
+  const predicted = summary.combinations[0]!.estimates["false_suspicions"]!.mean;
+  expect(Math.abs(predicted / mean(SERF.falseSuspicionsPerMinute.tcpBlocked) - 1)).toBeLessThan(
+    0.2,
+  );
 });
 
 test.each([0, 1, 3])(
