@@ -33,7 +33,7 @@ aside #figures { display: block; }
 main:has(#pause:not([hidden])) :is(.transport, #axis, #bands, .legend, #redis + section) { display: none; }
 #start { padding: 0 1.5rem; background: var(--know); border-color: var(--know); color: var(--on-know); font-weight: 600; }
 #warnings p { margin: 0.25rem 0; overflow-wrap: anywhere; }
-main { --secret-height: 150; }
+main { --reserved-height: 560; }
 .beside > #redis, .beside > #redis + section { grid-column: 1 / -1; }
 .beside > aside { grid-row: auto; }
 #redis h2 { margin-top: 1.5rem; }

@@ -8,6 +8,9 @@ import { chartFigure, type ChartName, chartSvg, type ChartView, withDefaults } f
 import { figureSvg } from "./figure.ts";
 import type { ExperimentSummary } from "./summary.ts";
 
+/** With its title, legend and notes, a chart of this height in pixels fits on a laptop's screen. */
+const PLOT_HEIGHT_MAX = 280;
+
 function start(summary: ExperimentSummary): void {
   const charts = Array.from(
     document.querySelectorAll("main > section"),
@@ -21,7 +24,7 @@ function start(summary: ExperimentSummary): void {
   const draw = (name: ChartName): void => {
     const figure = chartFigure(summary, name, viewOf(name));
     const container = find(`#${name} .picture`);
-    container.innerHTML = figureSvg(figure, document, container.clientWidth);
+    container.innerHTML = figureSvg(figure, document, container.clientWidth, PLOT_HEIGHT_MAX);
     for (const box of find(`#${name}`).querySelectorAll("input")) {
       const { type } = box.name === "isLogX" ? figure.x : figure.y;
       box.checked = type === "log";

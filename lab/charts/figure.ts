@@ -91,8 +91,17 @@ export function figureFile(figure: Figure, document: Document): string {
   return `${figureSvg(figure, document, FILE_WIDTH).replace(">", `><style>${FIGURE_STYLE}</style>`)}\n`;
 }
 
-/** Returns the markup of a figure for a page that includes {@linkcode FIGURE_STYLE}. */
-export function figureSvg(figure: Figure, document: Document, width: number): string {
+/**
+ * Returns the markup of a figure for a page that includes {@linkcode FIGURE_STYLE}.
+ *
+ * @param plotHeightMax Limits each panel's plot area, which otherwise grows with its width.
+ */
+export function figureSvg(
+  figure: Figure,
+  document: Document,
+  width: number,
+  plotHeightMax = Infinity,
+): string {
   const parts: string[] = [];
   let height = PADDING;
   const addRow = (...plots: Plot.PlotOptions[]): void => {
@@ -125,7 +134,10 @@ export function figureSvg(figure: Figure, document: Document, width: number): st
     const row = figure.panels.slice(i, i + columns);
     const headers = row.map((panel) => headerLines(panel, panelWidth));
     const top = (Math.max(...headers.map((lines) => lines.length)) + 1.5) * LINE_HEIGHT;
-    addRow(...row.map(({ marks }, j) => panelPlot(figure, marks, headers[j]!, top, panelWidth)));
+    const bottom = top + Math.min(plotHeightMax, Math.round(180 + panelWidth / 5));
+    addRow(
+      ...row.map(({ marks }, j) => panelPlot(figure, marks, headers[j]!, top, bottom, panelWidth)),
+    );
   }
   addRow(paragraph(wrap(figure.notes.join(" "), width), width));
   const size = `width="${width}" height="${height}"`;
@@ -202,12 +214,12 @@ function panelPlot(
   marks: readonly FigureMark[],
   header: FigureMark[][],
   top: number,
+  bottom: number,
   width: number,
 ): Plot.PlotOptions {
   const { x, y } = figure;
   const yTickLength = Math.max(...y.ticks.map(([, text]) => text.length));
   const left = Math.max(MARGIN_LEFT, Math.round(AXIS_TITLE_WIDTH + yTickLength * CHARACTER_WIDTH));
-  const bottom = top + Math.round(180 + width / 5);
   const right = width - PADDING;
   const toX = scaleOf(x, left + INSET, right - INSET);
   const toY = scaleOf(y, bottom - PADDING, top);

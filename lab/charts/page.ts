@@ -25,6 +25,8 @@ import {
 import { FIGURE_STYLE } from "./theme.ts";
 
 const STYLE = `${FIGURE_STYLE}
+main { padding-top: 1rem }
+#measurement-title { display: none }
 p, li { overflow-wrap: anywhere }
 #warnings { padding: 0.75rem 1rem 0.75rem 2rem; border-left: 4px solid; background: var(--panel); color: var(--unsure); font-weight: 600 }
 .controls { gap: 0.5rem 1rem; margin-bottom: 0.75rem }
@@ -68,12 +70,6 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
     data: [dataElement('id="summary"', JSON.stringify(summary).replaceAll("<", "\\u003c"))],
     main: html`<main>
       <h1>${title}</h1>
-      <p>${settings.join(" · ")}</p>
-      <pre tabindex="0">${command}</pre>
-      <p class="hint">
-        Simulated runs took the fast path, which checks ${curves ? "only the observer's" : "no"}
-        invariants. The <code>command</code> column of the CSV file repeats any run with all checks.
-      </p>
       ${
         warnings.length > 0 &&
         html`<ul id="warnings" aria-label="Warnings">
@@ -84,6 +80,13 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
       ${theoryNotes.map((note) => html`<p class="hint">${note}</p>`)}
       ${curves ?? chartSection("coverage", "Coverage", logX)}
       ${costs.length > 0 && chartSection("cost", "Cost", [select("Cost", "cost", costs, describe), logX, logY])}
+      <h2>Reproduce this experiment</h2>
+      <p>${settings.join(" · ")}</p>
+      <pre tabindex="0">${command}</pre>
+      <p class="hint">
+        Simulated runs took the fast path, which checks ${curves ? "only the observer's" : "no"}
+        invariants. The <code>command</code> column of the CSV file repeats any run with all checks.
+      </p>
       <h2>All combinations</h2>
       <p class="hint">
         Each value is a mean with its 95% confidence

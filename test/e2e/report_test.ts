@@ -6,6 +6,7 @@ import { expect, it } from "vitest";
 import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { pluralize, formatThousands } from "../../lib/format.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
+import { expectOnFirstScreen } from "../support/accessibility.ts";
 import { blockWinnerKey } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, onSharedRedis, resultOf, startHearsay } from "../support/hearsay.ts";
@@ -52,6 +53,7 @@ it("the live page and the report both show the result of a run with injected fau
     await eventually(async () => /\d+ of 6 know/.test((await page.textContent("#rings"))!));
     const figures = (await page.textContent(".figures"))!.replaceAll(/\s+/g, " ");
     expect(await page.textContent("h1")).toBe(won);
+    await expectOnFirstScreen(page, "#rings", "#play", "#axis");
     expect(figures).toContain(`messages sent ${result.messages.sent.toLocaleString("en-US")} `);
     expect(figures).toContain(`lost ${result.messages.lost.toLocaleString("en-US")} `);
     expect(figures).toContain(`restarts ${result.restarts}`);

@@ -36,3 +36,19 @@ export async function expectFitsWithWideFont(page: Page): Promise<void> {
   await page.evaluate("document.adoptedStyleSheets = []");
   await page.setViewportSize(viewport);
 }
+
+/** Asserts that a small laptop shows the heading and each selector's first match without scrolling. */
+export async function expectOnFirstScreen(page: Page, ...selectors: string[]): Promise<void> {
+  const viewport = page.viewportSize()!;
+  const laptop = { width: 1280, height: 650 };
+  await page.setViewportSize(laptop);
+  await page.evaluate(`(async () => {
+    scrollTo(0, 0);
+    for (let frame = 0; frame < 2; frame++) await new Promise(requestAnimationFrame);
+  })()`);
+  for (const selector of ["h1", ...selectors]) {
+    const { y, height } = (await page.locator(selector).first().boundingBox())!;
+    expect(y + height, `the bottom of ${selector}`).toBeLessThanOrEqual(laptop.height);
+  }
+  await page.setViewportSize(viewport);
+}

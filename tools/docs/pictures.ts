@@ -71,7 +71,7 @@ try {
       height: 850,
       draft: protocolSources()["push-sum"]!.replace("weight < WEIGHT_MIN", "robot.random() < 0.5"),
     },
-    { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 1630 },
+    { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 690 },
   ];
   for (const { file, url, round, height, isDark, draft } of pictures) {
     const colorScheme = isDark === undefined ? "light" : "dark";
@@ -136,6 +136,6 @@ async function captureReportParts(report: string): Promise<void> {
   execFileSync(process.execPath, [HEARSAY, "sim", "--robots", "10000", "--report", large]);
   await page.goto(pathToFileURL(large).href);
   await page.waitForSelector("#distribution");
-  await page.click("#axis", { position: { x: 450, y: 50 } });
-  await page.locator(".player").screenshot({ path: join(IMAGES, "distribution.png") });
+  await page.click("#axis", { position: { x: 290, y: 50 } });
+  await page.locator("#picture").screenshot({ path: join(IMAGES, "distribution.png") });
 }

@@ -89,7 +89,7 @@ export function playerElements(run: RunKind, noun: "robot" | "node" = "robot"): 
 <span id="time"><span id="round"></span> <span id="seconds"></span></span>
 </div>
 <canvas id="axis" tabindex="0" role="slider" aria-label="Time" aria-valuemin="0" aria-valuenow="0"></canvas>
-<p id="bands" class="hint" hidden>The same shares over time, in the colors of the bars: the stronger the color, the more a robot knows. Drag along the chart to see the numbers.</p>
+<p id="bands" class="hint" hidden>The share of robots at each level of knowledge: the stronger the color, the more a robot knows. Drag along the chart to update the bars.</p>
 <ul class="legend">${legendEntries(run)}</ul>
 </section>`);
 }

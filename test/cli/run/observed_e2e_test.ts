@@ -23,7 +23,11 @@ import { openWatched, startChromium } from "../../../tools/chromium.ts";
 import { UNICODE } from "../../../ui/terminal/glyphs.ts";
 import { renderLine } from "../../../ui/terminal/line.ts";
 import { merged, viewOf } from "../../coordinator/terminal/views.ts";
-import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
+import {
+  expectAccessible,
+  expectFitsWithWideFont,
+  expectOnFirstScreen,
+} from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
 import { hearsay, onSharedRedis, tempDirectory } from "../../support/hearsay.ts";
 import { freshRun, redisUrl } from "../../support/redis.ts";
@@ -77,6 +81,7 @@ async function openReport(path: string) {
   const page = await open(pathToFileURL(path).href);
   await page.waitForSelector("#status:not(:empty)", { state: "detached" });
   expect(await page.innerText("body")).not.toMatch(SECRET_TERMS);
+  await expectOnFirstScreen(page, ".curves figure");
   return page;
 }
 

@@ -10,7 +10,11 @@ import { openWatched, startChromium } from "../../../tools/chromium.ts";
 import { chartSvg } from "../../../lab/charts/charts.ts";
 import { renderExperimentPage } from "../../../lab/charts/page.ts";
 import type { ExperimentSummary } from "../../../lab/charts/summary.ts";
-import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
+import {
+  expectAccessible,
+  expectFitsWithWideFont,
+  expectOnFirstScreen,
+} from "../../support/accessibility.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { experiment } from "../../cli/experiment/support.ts";
 import { SUMMARIES } from "./summaries.ts";
@@ -175,6 +179,7 @@ it("is accessible in light and dark, and redraws the charts for a phone", async 
 it("draws a curve for each observed number, and does not mention a secret", async () => {
   const { summary } = await experiment("--protocol push-sum --loss 0,0.2 --seeds 3 --jobs 1");
   const page = await open(summary);
+  await expectOnFirstScreen(page, "#measurement .figure");
   expect(await texts(page, "[id^=curve-] .heading")).toEqual([
     "Observed error over time",
     "Observed spread over time",

@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { renderPage } from "../../../workbench/maelstrom/page/page.ts";
 import { openWatched, startChromium, type WatchedPage } from "../../../tools/chromium.ts";
 import { pluralize } from "../../../lib/format.ts";
+import { expectOnFirstScreen } from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory, hearsay } from "../../support/hearsay.ts";
 import { event, HISTORY, outcomeOf } from "../../workbench/maelstrom/page/outcome.ts";
@@ -55,6 +56,10 @@ describe("hearsay sim --report", () => {
     expect(await page.textContent("#window")).toBe(inView);
     expect(await scrollWheel(true)).toBe(false);
     await eventually(async () => (await page.textContent("#window")) !== inView);
+    for (const control of ["#docs-link", "#rings canvas", "#back", "#play"]) {
+      await page.keyboard.press("Tab");
+      expect(await page.locator(`${control}:focus`).count(), control).toBe(1);
+    }
     expect(errors).toEqual([]);
   });
 });
@@ -99,6 +104,7 @@ it.for([
     await eventually(async () => /2 words(?! at)/.test((await page.textContent("#rings"))!));
     expect(await page.textContent("#rings")).toContain(`${count} survivors know all 2 words`);
     expect(await page.textContent("#costs")).toMatch(/per survivor:.* to converge/s);
+    await expectOnFirstScreen(page, "#rings", "#play", "#axis");
     expect(errors).toEqual([]);
   },
 );

@@ -18,7 +18,11 @@ import type { HearsayEvent } from "../../../lib/events.ts";
 import { toWordSet } from "../../../lib/knowledge.ts";
 import { dealShares } from "../../support/shares.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
-import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
+import {
+  expectAccessible,
+  expectFitsWithWideFont,
+  expectOnFirstScreen,
+} from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
 import { hearsay, onSharedRedis, resultOf, tempDirectory } from "../../support/hearsay.ts";
 import { freshRun, openRedis, redisUrl } from "../../support/redis.ts";
@@ -360,6 +364,7 @@ it("opens a stream at its last word, whose tree Plumtree has learned", async () 
   await page.fill("#word", "0");
   expect(await page.textContent("#tree-title")).toContain("with 101 messages");
   expect(await page.textContent("#deliveries")).toContain("Delivered: 100% (190 of 190)");
+  await expectOnFirstScreen(page, "#rings", "#play", "#deliveries");
   expect(await page.locator("main").innerText()).not.toMatch(/secret|winner/i);
   await expectAccessible(page);
 });
