@@ -36,6 +36,7 @@ const EXAMPLE_TIMEOUT_MS = 120_000;
 const OTHER_FLAGS = [
   "--build",
   "--env",
+  "--force-recreate",
   "--listen-timeout",
   "--missed",
   "--retry",
@@ -138,7 +139,7 @@ describe("CLI documentation", () => {
     expect(wrong).toEqual([]);
   });
 
-  it.each(pages.filter((page) => /^docs\/(robots|simulator|mesh)\//.test(page)))(
+  it.each(pages.filter((page) => /^docs\/(robots|lab|mesh)\//.test(page)))(
     "every option that the text of %s names exists",
     (page) => {
       const all = new Set([...flags.values()].flat());

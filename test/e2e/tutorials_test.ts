@@ -194,7 +194,7 @@ test("the README's experiment runs the protocol that it shows, and agrees with t
 
 test("the simulator prints what its tutorial shows", async () => {
   const tutorial = new Tutorial("lab/tutorial");
-  for (const exitCode of [0, 0, 1, 1, 0]) await expectOnScreen(tutorial, exitCode);
+  for (const exitCode of [0, 0, 0, 0, 0, 1, 1]) await expectOnScreen(tutorial, exitCode);
   expect(tutorial.isFinished).toBe(true);
 });
 
@@ -237,6 +237,24 @@ test("the tutorial's repaired average is right on real robots", LONG, async () =
   expect(tutorial.isFinished).toBe(true);
 });
 
+test("the example of each built-in protocol works", async () => {
+  const guide = new Tutorial("lab/protocols");
+  const outputs = [
+    /never got the secret/,
+    /^delivered +100%/m,
+    /^delivered +100%/m,
+    /^error +\S+e-7 /m,
+    /^dead_links +0 .* 0 to 2,\d+/m,
+    /the observer was done/,
+  ];
+  for (const output of outputs)
+    expect(await guide.start().finished).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(output),
+    });
+  expect(guide.isFinished).toBe(true);
+});
+
 test("the examples in the guide to observers work", async () => {
   const guide = new Tutorial("lab/observers");
   const expectOutput = async (code: number, pattern: RegExp): Promise<void> =>
@@ -244,9 +262,6 @@ test("the examples in the guide to observers work", async () => {
       code,
       stdout: expect.stringMatching(pattern),
     });
-  await expectOutput(0, /^error +\S+e-7 /m);
-  await expectOutput(0, /^dead_links +0 .* 0 to 2,\d+/m);
-  await expectOutput(0, /the observer was done/);
   guide.saveFile();
   await expectOutput(1, /smallest +1?\d robots.*decided differently/);
   await expectOutput(1, /violation reproduced/);
@@ -255,7 +270,7 @@ test("the examples in the guide to observers work", async () => {
 });
 
 test.each([
-  ["protocols", 3, /hops\.ts:ttl=5:fanout=3[^]*died out in 20 of 20/],
+  ["writing_protocols", 0, /hops\.ts:ttl=5:fanout=3[^]*died out in 20 of 20/],
   ["topologies", 1, /6 robots[^]*barbell\.txt \(7 edges\)/],
 ])("the examples in the guide to %s work", async (name, commandsBeforeFile, output) => {
   const guide = new Tutorial(`lab/${name}`);

@@ -21,7 +21,7 @@ import {
   withPublicImports,
 } from "../entries.ts";
 import { REPOSITORY_URL, withoutDeadLinks } from "../links.ts";
-import { buildPlayground } from "./playground.ts";
+import { buildPlayground, PLAYGROUND } from "./playground.ts";
 
 /** An entry of VitePress' sidebar. */
 interface SidebarItem {
@@ -34,13 +34,11 @@ const PORT_DEFAULT = 5173;
 const SITE = join(ROOT, "tools/site");
 const CONTENT = join(SITE, "content");
 const INDEX = "docs/README.md";
-/** The page that says how to open the playground. On the site, the playground takes its place. */
+/** The page that says how to open the playground. On the site, it also links to the playground. */
 const PLAYGROUND_GUIDE = "docs/lab/playground.md";
-const PAGES = findFiles(["*.md", "bench/README.md", "docs/**/*.md"]).filter(
-  (page) => page !== PLAYGROUND_GUIDE,
-);
+const PAGES = findFiles(["*.md", "bench/README.md", "docs/**/*.md"]);
 const PICTURES = findFiles("docs/**/*.{svg,png,jpg}");
-const PUBLISHED = new Set([...PAGES, ...PICTURES, PLAYGROUND_GUIDE]);
+const PUBLISHED = new Set([...PAGES, ...PICTURES]);
 
 const flags = new Command("npm run docs --")
   .description("Serve the documentation site on this machine.")
@@ -59,11 +57,11 @@ console.error("Generating the API and command references…");
 rmSync(CONTENT, { recursive: true, force: true });
 for (const page of PAGES) copyPage(page);
 for (const picture of PICTURES) cpSync(join(ROOT, picture), join(CONTENT, picture));
-// VitePress copies public/ as it is. The playground's header links back to the site.
+// VitePress copies public/ as it is. The playground's header links back to its guide.
 const playground = await buildPlayground();
 write(
-  `public/${PLAYGROUND_GUIDE.replace(/md$/, "html")}`,
-  playground.replace(/(id="docs-link"\s+href=")[^"]*/, "$1../"),
+  `public/${PLAYGROUND}`,
+  playground.replace(/(id="docs-link"\s+href=")[^"]*/, "$1lab/playground.html"),
 );
 cpSync(join(ROOT, "docs/images/favicon.svg"), join(CONTENT, "public/favicon.svg"));
 write("commands.md", commandReference());
@@ -85,12 +83,9 @@ const [code] = (await once(vitepress, "exit")) as [number | null];
 process.exit(code ?? (flags.build ? 1 : 0));
 
 function copyPage(page: string): void {
-  const markdown = withoutDeadLinks(
-    read(page),
-    page,
-    (path) => PUBLISHED.has(path),
-    REPOSITORY_URL,
-  );
+  let markdown = withoutDeadLinks(read(page), page, (path) => PUBLISHED.has(path), REPOSITORY_URL);
+  if (page === PLAYGROUND_GUIDE)
+    markdown = markdown.replace("\n", `\n\n**[Open the playground](/${PLAYGROUND})**\n`);
   write(withIndexPages(page), withIndexPages(markdown));
 }
 

@@ -5,7 +5,7 @@
  */
 
 /**
- * The name of a check in docs/mesh/guarantees.md. The deployment runner adds `no_leak`:
+ * The name of a check in docs/contributing/mesh_simulation.md. The deployment runner adds `no_leak`:
  * no timer or socket remains after `close()`.
  */
 export type Guarantee =

@@ -128,29 +128,26 @@ describe("the documentation site", LONG, () => {
     }
   });
 
-  it("opens the playground, which runs and links back", async () => {
+  it("opens the playground, which runs and links to its guide", async () => {
     const { page, errors } = await openWatched(browser);
     await page.goto(home, { waitUntil: "networkidle" });
-    await page
-      .locator("main")
-      .getByRole("link", { name: "playground", exact: true })
-      .first()
-      .click();
-    await page.waitForURL(`${home}docs/lab/playground.html*`);
+    await page.locator(".VPNavBar").getByRole("link", { name: "Playground" }).click();
+    await page.waitForURL(`${home}docs/playground.html*`);
     await page.getByRole("button", { name: "Play", exact: true }).first().click();
     await page.getByRole("button", { name: "Pause" }).first().waitFor();
     await page.locator("#docs-link").click();
-    await page.waitForURL(`${home}docs/`);
+    await page.locator("h2#editing-a-protocol").waitFor();
     expect(errors).toEqual([]);
   });
 
-  it("opens the playground as the next page of a tutorial", async () => {
+  it("leads from the tutorial through the guide to the playground", async () => {
     const { page } = await openWatched(browser);
     await page.goto(`${home}docs/lab/tutorial.html`, { waitUntil: "networkidle" });
     await page.getByRole("link", { name: "Next page" }).click();
+    await page.getByRole("link", { name: "Open the playground" }).click();
     await page.locator("#masthead").waitFor();
     await page.goBack();
-    expect(await page.textContent(".VPDoc h1")).toContain("Tutorial");
+    expect(await page.textContent(".VPDoc h1")).toContain("Playground");
   });
 
   it("leads from the navigation bar to the API reference", async () => {

@@ -50,7 +50,7 @@ export default {
         .filter(({ link }) => link.endsWith("/tutorial.md"))
         .map((item) => ({ ...item, activeMatch: item.link.replace("tutorial.md", "") })),
       { text: "Reference", link: "/commands", activeMatch: "^/(commands|api)" },
-      { text: "Playground", link: "/docs/lab/playground.html" },
+      { text: "Playground", link: "/docs/playground.html" },
     ],
     socialLinks: repositoryUrl && [{ icon: "github", link: repositoryUrl }],
     sidebar,

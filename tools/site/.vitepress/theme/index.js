@@ -16,7 +16,7 @@ export default {
   enhanceApp({ router }) {
     // The playground is not one of VitePress' pages, so the browser must load it.
     router.onBeforeRouteChange = (to) => {
-      if (!to.includes("/playground.html")) return true;
+      if (!to.includes("/docs/playground.html")) return true;
       location.assign(to);
       return false;
     };
