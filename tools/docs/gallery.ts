@@ -45,7 +45,7 @@ tolerance and also by more than twice our margin of error, unless the entry is a
 
 The scripts are in [models.mjs](../examples/models.mjs), which imports nothing from hearsay. We wrote them from the same rules as the protocols,
 so they check the simulator and the code, but not our reading of a paper. No value on this page is quoted from a paper. Each
-[protocol's](../robots/protocols.md) source file cites its origin. The values of real systems are recorded by the linked benchmarks.`;
+[protocol's](../lab/protocols.md) source file cites its origin. The values of real systems are recorded by the linked benchmarks.`;
 
 /** A combination that has an independent value. */
 interface Comparison {

@@ -181,7 +181,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       question: "Is the average still right under loss?",
       protocol: "push-sum",
       answer: `No: a lost message takes part of the total with it, so the robots agree on a wrong value, and cannot tell. The
-        [averaging tutorial](../robots/averaging_tutorial.md) repairs that.`,
+        [averaging tutorial](../lab/averaging_tutorial.md) repairs that.`,
       options: [
         "--protocol push-sum --loss 0.05,0.1,0.2,0.4",
         "--robots 100 --synchronous --seeds 200 --measure error",
