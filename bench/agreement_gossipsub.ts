@@ -9,7 +9,7 @@
  * @module
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { getPriority, loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
 import { Command } from "commander";
 import { planSimulation } from "../lab/sweep/plan.ts";
@@ -41,7 +41,10 @@ const DEFAULT_SETTING = {
   seed: "1",
 };
 
-type Setting = typeof DEFAULT_SETTING;
+type Setting = typeof DEFAULT_SETTING & {
+  /** The latency of every link. By default, each pair of regions has a random one. */
+  readonly latencyMs?: number;
+};
 
 const SETTINGS: Readonly<Record<string, Partial<Setting>>> = {
   "D=3": { protocol: "gossipsub:D=3:Dlo=2:Dhi=4" },
@@ -51,10 +54,13 @@ const SETTINGS: Readonly<Record<string, Partial<Setting>>> = {
   "no flood publishing": { protocol: "gossipsub:floodPublish=false" },
 };
 
-/** Real timers and latencies are this many times as long, so that CPU time matters less. */
-const SLOWDOWN = 10;
+/** Real timers and latencies are `slowdown` times as long, so that CPU time matters less. */
+const SLOW_PLAN = { slowdown: 10, trialCount: 5 };
+const FULL_SPEED_PLAN = { slowdown: 1, trialCount: 3 };
+const QUICK_PLAN = { slowdown: 1, trialCount: 1 };
 
-const TRIALS = 5;
+const FULL_SPEED_LATENCIES_MS = [1, 50];
+
 const SEEDS = 21;
 const REGIONS = 5;
 const LATENCY_MS_MIN = 50;
@@ -88,7 +94,7 @@ interface Inputs extends Setting {
   readonly latenciesMs: readonly (readonly number[])[];
 }
 
-/** An entry of docs/results/gossipsub.json. */
+/** An entry of docs/results/gossipsub.json or gossipsub-cpu.json. */
 export interface RecordedTrials {
   readonly label: string;
   readonly inputs: Inputs;
@@ -101,11 +107,33 @@ export const agreementWithGossipsub: Benchmark = {
   page: "gossipsub.md",
   async run(context) {
     const settings = context.quick ? { "20 robots": { robots: 20, words: 10 } } : SETTINGS;
-    const recorded = await runRealNodes(settings, context);
+    const recorded = await runRealNodes(settings, SLOW_PLAN, context);
     context.progress("simulating");
     return {
       rows: rowsOf(recorded),
       files: { "gossipsub.json": `${JSON.stringify(recorded, null, 2)}\n` },
+    };
+  },
+};
+
+/** Shows where the prediction fails. The error depends on the machine, so it has no target. */
+export const gossipsubAtFullSpeed: Benchmark = {
+  name: "agreement:libp2p-cpu",
+  description: "simulated gossipsub vs. js-libp2p at full speed",
+  page: "gossipsub.md",
+  async run(context) {
+    const recorded: RecordedTrials[] = [];
+    // The settings run one at a time, so that they do not compete for the CPU.
+    for (const latencyMs of FULL_SPEED_LATENCIES_MS) {
+      const settings = { [`${latencyMs} ms`]: { latencyMs, words: 20 } };
+      recorded.push(...(await runRealNodes(settings, FULL_SPEED_PLAN, context)));
+    }
+    const load = `The machine's load average was ${loadavg()[0]!.toFixed(1)}, and the benchmark's nice value was ${getPriority()}.`;
+    context.progress("simulating");
+    return {
+      rows: rowsOf(recorded).map(({ target: _, ...row }) => row),
+      sections: { load },
+      files: { "gossipsub-cpu.json": `${JSON.stringify(recorded, null, 2)}\n` },
     };
   },
 };
@@ -141,7 +169,7 @@ if (import.meta.main) {
     .parse()
     .opts<Setting>();
   const context = { quick: false, progress: console.error };
-  const recorded = await runRealNodes({ [setting.protocol]: setting }, context);
+  const recorded = await runRealNodes({ [setting.protocol]: setting }, SLOW_PLAN, context);
   console.log(report("measurement", rowsOf(recorded)));
 }
 
@@ -158,10 +186,11 @@ function rowsOf(recorded: readonly RecordedTrials[]): Row[] {
 /** Runs all settings at the same time, each in a process that is mostly asleep. */
 async function runRealNodes(
   settings: Readonly<Record<string, Partial<Setting>>>,
+  plan: typeof SLOW_PLAN,
   { quick, progress }: Omit<BenchContext, "redisUrl">,
 ): Promise<RecordedTrials[]> {
   installTool(join(import.meta.dirname, "libp2p"), "js-libp2p");
-  const slowdown = quick ? 1 : SLOWDOWN;
+  const { slowdown, trialCount } = quick ? QUICK_PLAN : plan;
   const runs = Object.entries(settings).map(([label, setting]) => {
     const { inputs, parameters } = prepare({ ...DEFAULT_SETTING, ...setting });
     const stream = {
@@ -175,9 +204,8 @@ async function runRealNodes(
     const timeoutMs = CONNECT_TIMEOUT_MS + slowdown * streamEndMs(stream, inputs.words);
     return { label, inputs, trials: [] as Trial[], peer, timeoutMs };
   });
-  const count = quick ? 1 : TRIALS;
-  for (let trial = 1; trial <= count; trial++) {
-    progress(`trial ${trial} of ${count}`);
+  for (let trial = 1; trial <= trialCount; trial++) {
+    progress(`trial ${trial} of ${trialCount}`);
     await Promise.all(
       runs.map(async ({ peer, trials, timeoutMs }) =>
         trials.push(await peer.request({ trial }, timeoutMs)),
@@ -201,7 +229,8 @@ function prepare(setting: Setting): { inputs: Inputs; parameters: object } {
   const ends = graph.edges().map((node) => node + 1);
   const edges = ends.flatMap((end, i) => (i % 2 === 0 ? `${end}-${ends[i + 1]}` : [])).join(" ");
   const random = seededRandom(`${seed}:latencies`);
-  const draw = () => LATENCY_MS_MIN + randomBelow(random, LATENCY_MS_MAX - LATENCY_MS_MIN + 1);
+  const draw = () =>
+    setting.latencyMs ?? LATENCY_MS_MIN + randomBelow(random, LATENCY_MS_MAX - LATENCY_MS_MIN + 1);
   const drawn = Array.from({ length: REGIONS }, () => Array.from({ length: REGIONS }, draw));
   const latenciesMs = drawn.map((row, a) => row.map((ms, b) => (a <= b ? ms : drawn[b]![a]!)));
   const parameters = protocol.parameters as GossipsubParameters;

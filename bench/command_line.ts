@@ -10,7 +10,7 @@ import { checkRegisters, checkTransactions } from "./checkers.ts";
 import { checkPublicHistories, checkRecordedHistories } from "./checkers_public.ts";
 import { expiryTraffic, failureDetection } from "./mesh/simulated.ts";
 import { agreementOfGroups, agreementOfProcesses } from "./agreement.ts";
-import { agreementWithGossipsub } from "./agreement_gossipsub.ts";
+import { agreementWithGossipsub, gossipsubAtFullSpeed } from "./agreement_gossipsub.ts";
 import { agreementWithSerf } from "./agreement_serf.ts";
 import { experimentCpu, experimentMillion, experimentQueue } from "./experiment.ts";
 import { fileTransfer } from "./file_transfer.ts";
@@ -49,6 +49,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   ...streamAgreements,
   agreementWithSerf,
   agreementWithGossipsub,
+  gossipsubAtFullSpeed,
   scaleRuns,
   scaleMillion,
   scaleProcesses,
