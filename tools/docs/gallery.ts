@@ -40,8 +40,8 @@ confidence intervals. [Experiments](../lab/experiments.md) explains how to ask y
 
 const CLOSING = `## How this page is checked
 
-In a clone, \`npm run docs:gallery\` runs every command and writes this page. It fails if two values differ by more than the entry's
-tolerance and also by more than twice our margin of error, unless the entry is about that difference.
+In a clone, \`npm run docs:gallery\` runs every command and writes this page. It fails if two values differ by more than the larger
+of the entry's tolerances, or if a prediction that is shown as wrong turns out to be right.
 
 The scripts are in [models.mjs](../examples/models.mjs), which imports nothing from hearsay. We wrote them from the same rules as the protocols,
 so they check the simulator and the code, but not our reading of a paper. No value on this page is quoted from a paper. Each
@@ -151,9 +151,11 @@ function tableOf(
 function sectionOf(entry: GalleryEntry, summary: ExperimentSummary, table: string): string {
   const { source, headline, tolerance = TOLERANCE } = entry;
   const factors = summary.factors.map(({ name }) => name).join(" and ");
-  const limit = entry.isFailure ? "" : ` Tolerance: ${percent(tolerance)}.`;
+  const limit = entry.isFailure
+    ? ""
+    : `\nTolerance: ${percent(tolerance)}, or twice our margin of error.`;
   const command = source.commandAt
-    ? `\nFor one row, run \`${source.commandAt(headline.levels)}\`.`
+    ? `\nIn a clone, get one row with \`${source.commandAt(headline.levels)}\`.`
     : "";
   return [
     `### ${entry.question}`,

@@ -6,9 +6,9 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { RecordedTrials } from "../../bench/agreement_gossipsub.ts";
+import { estimateMean } from "../../lab/experiment/estimates.ts";
 import { ROOT } from "../entries.ts";
-import { median } from "../statistics.ts";
+import { mean, median } from "../statistics.ts";
 
 /** The value of each option that an experiment varies. */
 type Levels = Readonly<Record<string, string>>;
@@ -39,6 +39,14 @@ export interface GalleryEntry {
   /** Whether the entry shows a wrong prediction. Its headline must then be outside the tolerance. */
   readonly isFailure?: boolean;
 }
+
+const SERF = JSON.parse(readResult("serf.json")) as {
+  agents: number;
+  kills: { verdictS: number }[];
+  loss: number;
+  falseSuspicionsPerMinute: { tcpOpen: number[]; tcpBlocked: number[] };
+};
+const SERF_VERDICT_S = estimateMean(SERF.kills.map(({ verdictS }) => verdictS));
 
 export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
   Spreading: [
@@ -252,6 +260,49 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
         },
       },
     },
+    {
+      name: "serf",
+      question: "How fast does Serf detect a crash?",
+      protocol: "swim",
+      answer: `One of 32 robots crashes, and we measure the seconds until all others have declared it dead. About two pass before a probe
+        fails, and most of the rest is a configured timeout of \`suspicionMult\` × log₁₀ 32 seconds, in which the suspect may object.`,
+      options: [
+        "--protocol swim:suspicionMult=2,3,4 --robots 32",
+        "--crash 0.03125 --crash-at 1s --gossip-interval 50ms --seeds 300",
+        "--measure verdict_s",
+      ],
+      headline: { label: "seconds for 32 nodes", levels: { suspicionMult: "4" } },
+      source: {
+        kind: "real system",
+        label: "Serf",
+        text: `The mean of ${SERF.kills.length} recorded kills among ${SERF.agents} Serf agents, which use the default of 4.
+          Its own margin of error is ${SERF_VERDICT_S.margin!.toFixed(2)} s. [Predicting Serf](serf.md) has the details.`,
+        valueAt: ({ suspicionMult }) => (suspicionMult === "4" ? SERF_VERDICT_S.mean : undefined),
+      },
+      tolerance: 0.07,
+    },
+    {
+      name: "serf-loss",
+      question: "Where does the Serf prediction fail?",
+      protocol: "swim",
+      answer: `If UDP packets are lost, the model predicts many false suspicions, but Serf has almost none, because it repeats the ping over TCP. With TCP
+        blocked too, Serf has ${Math.round(mean(SERF.falseSuspicionsPerMinute.tcpBlocked))} per minute at 20% loss, so the model describes a network on which that fallback does not work.`,
+      options: [
+        "--protocol swim:rounds=1200 --loss 0,0.1,0.2",
+        "--robots 32 --gossip-interval 50ms --seeds 20",
+        "--measure false_suspicions",
+      ],
+      headline: { label: "false alarms per minute, 20% loss", levels: { loss: "0.2" } },
+      source: {
+        kind: "real system",
+        label: "Serf",
+        text: `The [recorded](serf.md) false suspicions per minute of ${SERF.agents} Serf agents that lose only UDP packets. Our 1,200 rounds
+          also last one minute.`,
+        valueAt: ({ loss }) =>
+          Number(loss) === SERF.loss ? mean(SERF.falseSuspicionsPerMinute.tcpOpen) : undefined,
+      },
+      isFailure: true,
+    },
   ],
   Broadcast: [
     {
@@ -319,8 +370,11 @@ function script(model: string, text: string): Source {
 }
 
 function libp2pMedian(file: string, label: string, key: "duplicates" | "p50Ms"): number {
-  const recorded = JSON.parse(readResult(file)) as RecordedTrials[];
-  return median(recorded.find((each) => each.label === label)!.trials.map((trial) => trial[key]!));
+  const recorded = JSON.parse(readResult(file)) as {
+    label: string;
+    trials: Record<typeof key, number>[];
+  }[];
+  return median(recorded.find((each) => each.label === label)!.trials.map((trial) => trial[key]));
 }
 
 function readResult(file: string): string {
