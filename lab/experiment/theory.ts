@@ -57,8 +57,7 @@ export function predict(
   if (protocol.name !== "rumor" || plan.rules.length > 0 || traffic === undefined) return undefined;
   return {
     values: { residue: (1 - copies / robots) * Math.exp(-traffic) },
-    source:
-      "If rumors are pushed to random peers, the residue is about exp(-traffic).",
+    source: "If rumors are pushed to random peers, the residue is about exp(-traffic).",
   };
 }
 

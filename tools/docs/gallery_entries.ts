@@ -267,7 +267,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       answer: `One of 32 robots crashes, and we measure the seconds until all others have declared it dead. About two pass before a probe
         fails, and most of the rest is a configured timeout of \`suspicionMult\` × log₁₀ 32 seconds, in which the suspect may object.`,
       options: [
-        "--protocol swim:suspicionMult=2,3,4 --robots 32",
+        "--protocol swim:suspicionMult=2,3,4:rounds=3000 --robots 32",
         "--crash 0.03125 --crash-at 1s --gossip-interval 50ms --seeds 300",
         "--measure verdict_s",
       ],
@@ -296,7 +296,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       source: {
         kind: "real system",
         label: "Serf",
-        text: `The [recorded](serf.md) false suspicions per minute of ${SERF.agents} Serf agents that lose only UDP packets. Our 1,200 rounds
+        text: `The [recorded](serf.md#where-the-prediction-fails) false suspicions per minute of ${SERF.agents} Serf agents that lose only UDP packets. Our 1,200 rounds
           also last one minute.`,
         valueAt: ({ loss }) =>
           Number(loss) === SERF.loss ? mean(SERF.falseSuspicionsPerMinute.tcpOpen) : undefined,
@@ -350,6 +350,29 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
           libp2pMedian("gossipsub.json", protocol!.split(":")[1]!, "duplicates"),
       },
       tolerance: 0.12,
+    },
+    {
+      name: "gossipsub-cpu",
+      question: "Where does the gossipsub prediction fail?",
+      protocol: "gossipsub",
+      answer: `The simulator counts only the time on the network, while real nodes also need CPU time for every copy of a message. On
+        fast links, that dominates, and the predicted latency is far too low.`,
+      options: [
+        "--protocol gossipsub --latency 1ms,50ms --robots 40",
+        "--topology random-regular:degree=16 --words 20 --chunk-bytes 100",
+        "--publish-every 230ms --warm-up 6s --seeds 20",
+        "--measure p50_latency_ms",
+      ],
+      headline: { label: "median ms on links of 1 ms", levels: { latency: "1ms" } },
+      source: {
+        kind: "real system",
+        label: "js-libp2p",
+        text: `The medians of [recorded trials](gossipsub.md#where-the-prediction-fails) at full speed. All 40 nodes share one process and wait for each
+          other, so the size of the gap depends on the machine.`,
+        valueAt: ({ latency }) =>
+          libp2pMedian("gossipsub-cpu.json", latency!.replace("ms", " ms"), "p50Ms"),
+      },
+      isFailure: true,
     },
   ],
 };
