@@ -97,12 +97,12 @@ describe.each(commands)("%s", (path, command) => {
 test.each(["run", "sim", "experiment"])(
   "hearsay %s -h shows the common options and the first examples of --help",
   async (name) => {
-    const flagsOf = (text: string) => text.match(/(?<=^ {2})--[a-z-]+/gm);
+    const flags = /(?<=^ {2})--[a-z-]+/gm;
     const full = await helpOf([name]);
     const section = (heading: string) => full.split("\n\n").find((p) => p.startsWith(heading))!;
     const { code, stdout } = await hearsayInProcess([name, "--robots", "5", "-h"]);
     expect(code).toBe(0);
-    expect(flagsOf(stdout)).toEqual(flagsOf(section("Common options:")));
+    expect(stdout.match(flags)).toEqual(section("Common options:").match(flags));
     expect(stdout.split("\n\n").slice(-2)).toEqual([
       section("Examples:"),
       expect.stringContaining(`hearsay ${name} --help`),
