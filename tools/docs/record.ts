@@ -19,7 +19,7 @@ const ROOT = join(import.meta.dirname, "../..");
 const TARGET = join(import.meta.dirname, "../../docs/images/live.svg");
 
 /** The rounds are slower than by default, so that a viewer can see the words arrive. */
-const ARGUMENTS = "run --loss 0.3 --kill-every 2s --gossip-interval 250ms --run demo".split(" ");
+const ARGUMENTS = "run --loss 0.3 --kill-every 2s --gossip-interval 250ms".split(" ");
 
 /** The default size of most terminals. */
 const COLUMNS = 80;
@@ -47,7 +47,7 @@ async function main(): Promise<number> {
   const directory = mkdtempSync(join(tmpdir(), "hearsay-record-"));
   try {
     const command = [process.execPath, join(ROOT, "bin/hearsay.mjs"), ...ARGUMENTS];
-    const env = { HEARSAY_REDIS_PRIVATE: "1" };
+    const env = { HEARSAY_REDIS_PRIVATE: "1", HEARSAY_RUN: "demo", HEARSAY_HOST_NAME: "local" };
     const terminal = startInTerminal(command, {
       columns: COLUMNS,
       rows: ROWS,
