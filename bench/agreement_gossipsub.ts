@@ -131,7 +131,7 @@ export const gossipsubAtFullSpeed: Benchmark = {
     const load = `The machine's load average was ${loadavg()[0]!.toFixed(1)}, and the benchmark's nice value was ${getPriority()}.`;
     context.progress("simulating");
     return {
-      rows: rowsOf(recorded).map(({ target: _, ...row }) => row),
+      rows: rowsOf(recorded).map(({ target: _target, ...row }) => row),
       sections: { load },
       files: { "gossipsub-cpu.json": `${JSON.stringify(recorded, null, 2)}\n` },
     };
