@@ -56,6 +56,11 @@ test("no display of a stream averages only the runs that reached a percentile", 
   expect(cost).toContain("Bytes per delivery against 99th-percentile latency (ms)");
 });
 
+test("the table of a stream starts with the cost that --measure names", async () => {
+  const { table } = await displays("--robots 2 --publish-every 1s --measure bytes_per_delivery");
+  expect(table).toMatch(/measured +bytes_per_delivery +delivered/);
+});
+
 test.for([
   ["--coverage 0.5", "cannot use --coverage with --publish-every"],
   ["--measure rounds", "--measure must be one of delivered, p50_latency_ms"],
