@@ -5,7 +5,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { describeRule } from "../../lib/faults/describe.ts";
-import { capitalize, pluralize, formatThousands, formatDuration } from "../../lib/format.ts";
+import { pluralize, formatThousands, formatDuration } from "../../lib/format.ts";
 import { familyOf, type FaultPlan } from "../../lib/faults/plan.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { describeDieOut } from "../../lib/gossip/measurements.ts";
@@ -23,7 +23,7 @@ import {
 import { simCommandOf } from "./sim_command.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunOptions } from "../options.ts";
-import { type ReportContent, reportPage } from "../../ui/web/report_page.ts";
+import { type ReportContent, measuredVerdict, reportPage } from "../../ui/web/report_page.ts";
 import { settingArguments } from "../../robots/settings.ts";
 import { shellCommand } from "../../ui/terminal/printable.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
@@ -207,10 +207,10 @@ function convergenceFigures(result: RunResult): ReportContent["figures"] {
   ];
 }
 
-function measuredVerdictOf({ ending }: RunResult, problems: readonly string[]): string {
+function measuredVerdictOf({ ending, deliveries }: RunResult, problems: readonly string[]): string {
   if (ending.kind === "stopped") return "The run was stopped";
   return ending.kind === "measured" && problems.length === 0
-    ? capitalize(ending.reason)
+    ? measuredVerdict(ending.reason, deliveries)
     : "The run failed";
 }
 

@@ -213,7 +213,7 @@ export function describeDeliveries(
 }
 
 /** Formats the delivered fraction so that only all deliveries are `100%`. */
-function formatDelivered(fraction: number): string {
+export function formatDelivered(fraction: number): string {
   return `${fraction > 0.9999 ? Math.floor(1e7 * fraction) / 1e5 : Number((100 * fraction).toPrecision(4))}%`;
 }
 

@@ -15,9 +15,9 @@
  * The observer returns these numbers, and ends the run when `detected` reaches 1. Times count from
  * the crash, are means over the robots that are down, and are rounded to observations.
  *
+ * - `detected`: the fraction of the running robots that have declared a crashed one dead.
  * - `suspicion_s`: seconds until the first robot suspects a crashed one.
  * - `verdict_s`: seconds until all robots that are up have declared it dead.
- * - `detected`: the fraction of those verdicts that have been reached.
  * - `missed_probes`: the fraction of probes without an answer, among the robots that are up.
  * - `false_suspicions`: the number of missed probes whose target was up.
  * - `false_verdicts`: the number of robots that were declared dead without ever having been down.
@@ -195,7 +195,7 @@ const swim: Protocol<SwimParameters, Data, Report> = {
       // Only the last round may say `false`, because a robot that is down could still restart.
       let done: boolean | undefined;
       if (reports.size === robotCount) {
-        notes.push("every robot is up; detection needs one that stays down, as with --crash 0.1");
+        notes.push("no robot is down; to measure detection times too, add --crash 0.1");
       } else if (detection.detected === 1) {
         done = true;
       } else if (round === rounds && outageMsMax < suspicionMult * probeMs) {
@@ -338,9 +338,9 @@ function observeDetection(robotCount: number) {
     }
     return {
       outageMsMax,
+      detected: mean([...outages.keys()].map((id) => (verdicts.get(id) ?? 0) / reports.size)),
       suspicion_s: mean([...outages.values()].map(({ suspicionS }) => suspicionS)),
       verdict_s: mean([...outages.values()].map(({ verdictS }) => verdictS)),
-      detected: mean([...outages.keys()].map((id) => (verdicts.get(id) ?? 0) / reports.size)),
     };
   };
 }

@@ -195,9 +195,15 @@ test("shortens the simulation of a run that could outlast virtual time", async (
 });
 
 test.each([
-  ["a small run", "", 3, "Observed for 2 rounds", 1],
-  ["a large run", "", 2001, "Observed for 2 rounds", 0],
-  ["a run with large messages", ":bytes=60000:rounds=30", 30, "Observed for 30 rounds", 0],
+  ["a small run", "", 3, "Observed for 2 rounds, with no violations", 1],
+  ["a large run", "", 2001, "Observed for 2 rounds, with no violations", 0],
+  [
+    "a run with large messages",
+    ":bytes=60000:rounds=30",
+    30,
+    "Observed for 30 rounds, with no violations",
+    0,
+  ],
   ["a violation", ":fails=true", 3, "An invariant was violated", 1],
 ])(
   "the report of a simulation draws the curve of %s",
