@@ -36,7 +36,10 @@ Each entry answers a question about gossip with one command, and checks the answ
 real system. No constant is fitted. A *robot* is a node, and a *word* is a piece of news.`;
 
 const METHOD = `Paste a command to get exactly our numbers, and a page of charts, in less than a minute. Our values are simulated means with 95%
-confidence intervals. [Experiments](../lab/experiments.md) explains how to ask your own question.`;
+confidence intervals. [Experiments](../lab/experiments.md) explains how to ask your own question.
+
+With \`--synchronous\`, all robots act at the same moment, as in textbook models. Without it, a word can take several hops in one
+round, so it needs fewer rounds.`;
 
 const CLOSING = `## How this page is checked
 
@@ -161,7 +164,7 @@ function sectionOf(entry: GalleryEntry, summary: ExperimentSummary, table: strin
     `### ${entry.question}`,
     unindent(entry.answer),
     `\`\`\`sh\n${commandOf(entry)}\n\`\`\``,
-    `![${capitalize(describeMeasure(summary.measure, summary))}, by ${factors}](gallery-${entry.name}.svg)`,
+    `![${entry.quantity ?? capitalize(describeMeasure(summary.measure, summary))}, by ${factors}](gallery-${entry.name}.svg)`,
     table,
     `**Source: ${source.kind}.** ${unindent(source.text)}${command}${limit}`,
   ].join("\n\n");
@@ -169,7 +172,7 @@ function sectionOf(entry: GalleryEntry, summary: ExperimentSummary, table: strin
 
 /** Draws the experiment's first chart without its single runs, and with the independent values. */
 function chartOf(
-  { source }: GalleryEntry,
+  { source, question, quantity }: GalleryEntry,
   summary: ExperimentSummary,
   comparisons: readonly Comparison[],
 ): string {
@@ -193,7 +196,11 @@ function chartOf(
     return { kind: "real", points: mark.points, legend, dodge };
   };
   const panels = figure.panels.map((panel) => ({ ...panel, marks: panel.marks.map(restyle) }));
-  return figureFile({ ...figure, panels, notes: [] }, parseHTML("<html></html>").document);
+  const y = { ...figure.y, label: quantity ?? figure.y.label };
+  return figureFile(
+    { ...figure, title: question, y, panels, notes: [] },
+    parseHTML("<html></html>").document,
+  );
 }
 
 function degreeChart(): string {

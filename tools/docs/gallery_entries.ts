@@ -27,6 +27,8 @@ export interface GalleryEntry {
   /** The name of the chart and of the CSV file. */
   readonly name: string;
   readonly question: string;
+  /** The label of the chart's vertical axis, if the measurement's name needs explaining. */
+  readonly quantity?: string;
   readonly protocol: string;
   readonly answer: string;
   /** The lines of the command. The entry compares the measurement that it shows first. */
@@ -75,7 +77,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       question: "How much does loss slow it down?",
       protocol: "anti-entropy",
       answer: `Anti-entropy never stops trying, so loss costs time, but every robot gets the word. Push suffers most, because it needs three
-        messages to arrive (summary, request, update), and pull only two.`,
+        messages to arrive (summary, request, update), and pull only two. Textbook push sends the word in one message, so loss slows it less.`,
       options: [
         "--loss 0,0.25,0.5 --exchange push,pull,push-pull",
         "--robots 1000 --words 1 --copies 1 --synchronous --seeds 30",
@@ -107,7 +109,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       question: "How many robots does a rumor miss?",
       protocol: "rumor",
       answer: `A robot stops pushing a rumor after k peers in a row already knew it, so gossip ends by itself and misses a fraction of the
-        robots: the *residue*. Each step of k divides the residue by about three or more, but even with k = 5, most runs miss a robot.`,
+        robots: the *residue*. Increasing k by one divides the residue by about three or more, but even with k = 5, most runs miss a robot.`,
       options: [
         "--protocol rumor:k=1,2,3,4,5 --robots 1000 --words 1",
         "--copies 1 --synchronous --seeds 100 --measure residue",
@@ -169,7 +171,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
   ],
   Aggregation: [
     {
-      name: "average",
+      name: "push-sum",
       question: "How fast can robots compute an average?",
       protocol: "push-sum",
       answer: `Each robot holds a sum and a weight, and sends half of both to a random peer in every round. Their ratios agree to one part in a
@@ -186,6 +188,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
     },
     {
       name: "error",
+      quantity: "Relative error of the average",
       question: "Is the average still right under loss?",
       protocol: "push-sum",
       answer: `No: a lost message takes part of the total with it, so the robots agree on a wrong value, and cannot tell. The
@@ -204,15 +207,17 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
   "Peer sampling": [
     {
       name: "views",
+      quantity: "Standard deviation of the in-degree",
       question: "Are all peers known equally often?",
       protocol: "cyclon",
-      answer: `Each robot knows a few peers, its *view*, and keeps swapping entries with them. The number of views that contain a robot
-        varies less than with random views, whose standard deviation is about the square root of their size.`,
+      answer: `Each robot knows a few peers, its *view*, and keeps swapping entries with them. The number of views that contain a robot is its
+        *in-degree*. With random views, its standard deviation is about the square root of their size. Cyclon does better with these small
+        views, but its advantage shrinks as they grow, and is gone with views of 30 among 100 robots.`,
       options: [
         "--protocol cyclon:size=10,15,20:rounds=100 --robots 300",
         "--gossip-interval 10s --seeds 5 --measure in_degree_sd",
       ],
-      headline: { label: "deviation with views of 20", levels: { size: "20" } },
+      headline: { label: "standard deviation of the in-degree", levels: { size: "20" } },
       source: script(
         "cyclon-deviation runs=10 robots=300 rounds=100",
         `It completes one exchange before it starts the next, which the long interval
@@ -221,6 +226,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
     },
     {
       name: "forget",
+      quantity: "Dead entries in all views",
       question: "How soon are dead peers forgotten?",
       protocol: "cyclon",
       answer: `Half of the robots crash, so half of the 20 entries in each view are dead. A robot tries only its oldest entry in each round,
@@ -239,10 +245,11 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
   "Failure detection": [
     {
       name: "probes",
-      question: "Do indirect probes prevent false alarms?",
+      quantity: "Fraction of probes missed",
+      question: "Do indirect probes prevent false suspicions?",
       protocol: "swim",
-      answer: `If a ping goes unanswered, SWIM asks a few *helpers* to try before it suspects the peer. That prevents most false alarms at low
-        loss, but fewer at high loss, because a helper's attempt needs four messages.`,
+      answer: `If a ping goes unanswered, SWIM asks a few *helpers* to try before it suspects the peer. That prevents most false suspicions at low
+        loss, but fewer at high loss, because a helper's attempt needs four messages. No robot crashes here, and the command warns that it has no detection times.`,
       options: [
         "--protocol swim:helpers=0,1,3 --loss 0.1,0.2",
         "--robots 32 --measure missed_probes",
@@ -262,10 +269,11 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
     },
     {
       name: "serf",
+      quantity: "Seconds until all declare the crash",
       question: "How fast does Serf detect a crash?",
       protocol: "swim",
-      answer: `One of 32 robots crashes, and we measure the seconds until all others have declared it dead. About two pass before a probe
-        fails, and most of the rest is a configured timeout of \`suspicionMult\` × log₁₀ 32 seconds, in which the suspect may object.`,
+      answer: `One of 32 robots crashes, and we measure the seconds until all others have declared it dead. About two seconds pass before a probe
+        fails, and most of the rest is a configured timeout of \`suspicionMult\` × log₁₀ 32 seconds, in which the suspect can refute the suspicion.`,
       options: [
         "--protocol swim:suspicionMult=2,3,4:rounds=3000 --robots 32",
         "--crash 0.03125 --crash-at 1s --gossip-interval 50ms --seeds 300",
@@ -283,6 +291,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
     },
     {
       name: "serf-loss",
+      quantity: "False suspicions per minute",
       question: "Where does the Serf prediction fail?",
       protocol: "swim",
       answer: `If UDP packets are lost, the model predicts many false suspicions, but Serf has almost none, because it repeats the ping over TCP. With TCP
@@ -292,7 +301,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
         "--robots 32 --gossip-interval 50ms --seeds 20",
         "--measure false_suspicions",
       ],
-      headline: { label: "false alarms per minute, 20% loss", levels: { loss: "0.2" } },
+      headline: { label: "false suspicions per minute, 20% loss", levels: { loss: "0.2" } },
       source: {
         kind: "real system",
         label: "Serf",
@@ -310,7 +319,8 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       question: "How much does a tree save over flooding?",
       protocol: "flood, plumtree",
       answer: `Flooding sends every word over every link, so its duplicates grow with the number of neighbors. Plumtree floods only the first
-        word, and sends the others along the tree that it took, which has no duplicates while there is one publisher and nothing fails.`,
+        word, and sends the others along the tree that it took, which has no duplicates while there is one publisher and nothing fails.
+        It still announces each word on the other links, so it saves no messages, and saves many bytes only on long words: add \`--chunk-bytes 1000\`.`,
       options: [
         "--protocol flood,plumtree --robots 100 --sources 1",
         "--topology random-regular:degree=4,8,16 --words 20 --publish-every 200ms",
@@ -363,7 +373,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
         "--publish-every 230ms --warm-up 6s --seeds 20",
         "--measure p50_latency_ms",
       ],
-      headline: { label: "median ms on links of 1 ms", levels: { latency: "1ms" } },
+      headline: { label: "median latency (ms) on 1 ms links", levels: { latency: "1ms" } },
       source: {
         kind: "real system",
         label: "js-libp2p",
