@@ -92,6 +92,15 @@ it("gives the verdict", async () => {
   );
 });
 
+it("does not pass a stream whose deliveries are unknown", async () => {
+  const stream = { everyMs: 100, warmUpMs: 0, coolDownMs: 0 };
+  const page = await render(
+    { config: { ...OPTIONS.config, stream } },
+    { ending: { kind: "measured", reason: "measured" }, deliveries: null },
+  );
+  expect(page).toContain("its deliveries are unknown</h1>");
+});
+
 it.each<[Partial<RunReportOptions>, Partial<RunResult>, string[]]>([
   [{}, {}, []],
   [{}, { restarts: 1 }, ["robots crashed or were killed or moved"]],
