@@ -28,7 +28,7 @@ export interface CheckTarget<S> extends SimThreadOptions {
   scenarioOf(seed: string): S;
   /** Throws a `UserError` if the sweep has shown that its input is unusable. */
   checkResult?(result: SweepResult): void;
-  /** Describes the size of a scenario, such as "3 robots, 1 rule". */
+  /** Describes the size of a scenario, such as "3 robots, 1 fault rule". */
   describeSize(scenario: S): string;
   /** Returns the content of the replay file that will be written to `path`. */
   replayText(failure: ShrunkScenario<S>, path: string): string;

@@ -62,7 +62,7 @@ export function describeSize(scenario: RobotScenario): string {
   const parts = [
     pluralize(robots, "robot"),
     protocol.isObserved ? pluralize(lastObservedRound(protocol), "round") : secret,
-    pluralize(plan.rules.length, "rule"),
+    pluralize(plan.rules.length, "fault rule"),
   ];
   if (skippedTicks.length > 0) parts.push(`${pluralize(skippedTicks.length, "tick")} skipped`);
   return parts.join(", ");

@@ -88,6 +88,7 @@ export function playerElements(run: RunKind, noun: "robot" | "node" = "robot"): 
 <select id="speed" aria-label="Speed">${speedOptions(run.roundS !== undefined)}</select>
 <span id="time"><span id="round"></span> <span id="seconds"></span></span>
 </div>
+<p id="axis-title" class="hint">${run.gossip === undefined ? "Messages per second" : "Words known"}</p>
 <canvas id="axis" tabindex="0" role="slider" aria-label="Time" aria-valuemin="0" aria-valuenow="0"></canvas>
 <p id="bands" class="hint" hidden>The share of robots at each level of knowledge: the stronger the color, the more a robot knows. Drag along the chart to update the bars.</p>
 <ul class="legend">${legendEntries(run)}</ul>

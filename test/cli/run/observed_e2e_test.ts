@@ -13,7 +13,7 @@ import { frame } from "../../../coordinator/terminal/frame.ts";
 import { PlainView } from "../../../coordinator/terminal/plain_view.ts";
 import { TerminalView } from "../../../coordinator/terminal/terminal_view.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
-import { curveCsv } from "../../../lib/gossip/observation.ts";
+import { curveCsv, formatObserved } from "../../../lib/gossip/observation.ts";
 import { observedEvent } from "../../../lib/gossip/observed_event.ts";
 import { chooseProtocol } from "../../../robots/protocols/choice.ts";
 import { appendEvents } from "../../../robots/redis/event_stream.ts";
@@ -184,6 +184,11 @@ test("a real run prints, saves and exports its curve, and its report has a worki
 
   const page = await openReport(join(dir, run, "report.html"));
   expect(await page.locator(".curves figure").count()).toBe(result.observation!.names.length);
+  await expectOnFirstScreen(page, "#last-values", "#axis-title");
+  for (const name of result.observation!.names) {
+    const value = formatObserved(result.observation!.curve.at(-1)!.values[name]);
+    expect(await page.innerText("#last-values")).toContain(`${name} = ${value}`);
+  }
   expect(await page.innerText("#setup")).toContain("ring at the start. The graph is not drawn");
   await expectAccessible(page);
   await expectSimulates(await page.innerText("#sim-command"));

@@ -132,7 +132,7 @@ describe("hearsay sim failures", () => {
       "violations  in 2 runs\n            seed 5: fake at 2 ms, r2: bad\n            seed 9: fake at 2 ms, r2: bad\n",
     );
     expect(stdout).toContain(
-      "smallest    3 robots, 1 word, 0 rules, 3 ticks skipped: fake at 2 ms, r2: bad\n",
+      "smallest    3 robots, 1 word, 0 fault rules, 3 ticks skipped: fake at 2 ms, r2: bad\n",
     );
     const [, path] = /^replay: hearsay sim --replay (\S+)$/m.exec(stdout)!;
     expect(path).toBe("runs/sim-5.json");
@@ -146,7 +146,7 @@ describe("hearsay sim failures", () => {
     });
     const again = await sim(["--replay", path!], fake);
     expect(again.code).toBe(1);
-    expect(again.stdout).toMatch(/^seed 5: 3 robots, 1 word, 0 rules, 3 ticks skipped\n/);
+    expect(again.stdout).toMatch(/^seed 5: 3 robots, 1 word, 0 fault rules, 3 ticks skipped\n/);
     expect(again.stdout).toContain("2.000 ms  VIOLATION at r2: fake: bad\n");
     expect(again.stdout).toMatch(
       /^trace matches the recording: [0-9a-f]{16}\nviolation reproduced: fake at 2 ms, r2: bad\n$/m,

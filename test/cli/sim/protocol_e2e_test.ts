@@ -110,14 +110,14 @@ describe("a broken promise of convergence", () => {
     const { stdout } = await run(
       `--protocol mine.js --topology line --robots 100 --words 1 --copies 1 --faults ${faults}`,
     );
-    expect(stdout).toMatch(/smallest +2 robots, 1 word, 1 rule/);
+    expect(stdout).toMatch(/smallest +2 robots, 1 word, 1 fault rule/);
   });
 
   test("is shrunk to one lost message, and its replay passes once the file is repaired", async () => {
     writeProtocol(FLOOD);
     const found = await run("--protocol mine.js --topology ring --loss 0.2 --seeds 10 --jobs 1");
     expect(found.code).toBe(1);
-    expect(found.stdout).toMatch(/smallest +2 robots, 1 word, 1 rule: .*gossip died out/);
+    expect(found.stdout).toMatch(/smallest +2 robots, 1 word, 1 fault rule: .*gossip died out/);
     expect(readFileSync("runs/sim-1.json", "utf8")).not.toContain("forward");
 
     process.chdir("runs");
@@ -145,7 +145,7 @@ describe("a broken promise of convergence", () => {
     const stream = "--publish-every 50ms --words 8 --latency 20ms..30ms --bandwidth 1Mbit";
     const found = await run(`--protocol mine.js ${stream} --swarm --seeds 5 --jobs 1 --out a.json`);
     expect(found.code).toBe(1);
-    expect(found.stdout).toMatch(/smallest +2 robots, 1 word, 1 rule: .*gossip died out/);
+    expect(found.stdout).toMatch(/smallest +2 robots, 1 word, 1 fault rule: .*gossip died out/);
     expect(JSON.parse(readFileSync("a.json", "utf8")).scenario).toMatchObject({
       stream: { everyMs: 50, coolDownMs: 1 },
       network: { latency: { minMs: 20, maxMs: 30 }, mbitPerSec: 1 },

@@ -365,7 +365,7 @@ it("opens a stream at its last word, whose tree Plumtree has learned", async () 
   expect(await page.textContent("#tree-title")).toContain("with 101 messages");
   expect(await page.textContent("h1")).toMatch(/^100% delivered, measured until/);
   expect(await page.textContent("#deliveries")).toContain("Delivered: 100% (190 of 190)");
-  await expectOnFirstScreen(page, "#rings", "#play", "#deliveries");
+  await expectOnFirstScreen(page, "#rings", "#play", "#axis-title", "#deliveries");
   expect(await page.locator("main").innerText()).not.toMatch(/secret|winner/i);
   await expectAccessible(page);
 });

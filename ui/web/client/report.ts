@@ -17,6 +17,7 @@ const BEFORE_SHUTDOWN_S = 0.001;
 
 async function start(): Promise<void> {
   const status = find("#status");
+  status.textContent = "Loading the replay…";
   try {
     const run = await loadRun();
     const player = new RunPlayer();
