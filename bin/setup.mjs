@@ -12,10 +12,11 @@
  * @module
  */
 import { execFileSync, spawnSync } from "node:child_process";
-import { readFileSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 
-import { npmCommand, ROOT } from "./runtime.mjs";
+import { npmCommand, ROOT, SETUP_LOCK } from "./runtime.mjs";
 import { selectNode } from "./select_node.mjs";
 
 /**
@@ -25,8 +26,15 @@ import { selectNode } from "./select_node.mjs";
 const INSTALLED = join(ROOT, "node_modules/.package-lock.json");
 const LOCKFILE = join(ROOT, "package-lock.json");
 
+/** How long to wait for another setup. Even on a slow network, one takes only a few minutes. */
+const LOCK_TIMEOUT_MS = 600_000;
+/** Short enough that a user does not notice the delay. */
+const LOCK_POLL_MS = 200;
+
 try {
   if (process.versions.deno === undefined) {
+    // A checkout that is already set up takes no lock, so it may be read-only.
+    if (!isInstalled() || existsSync(SETUP_LOCK)) await lockUntilExit();
     if (!isInstalled()) install();
     selectNode();
   } else if (!isInstalled()) {
@@ -40,6 +48,58 @@ try {
 } catch (error) {
   console.error(`hearsay: ${error.message}`);
   process.exitCode = 1;
+}
+
+/**
+ * Waits until no other process is setting up the checkout. Otherwise, a command in a second terminal
+ * would replace node_modules while the first command is loading it.
+ */
+async function lockUntilExit() {
+  mkdirSync(dirname(SETUP_LOCK), { recursive: true });
+  const deadlineMs = performance.now() + LOCK_TIMEOUT_MS;
+  let announcedPid;
+  while (!tryLock()) {
+    const pid = lockOwner();
+    if (performance.now() > deadlineMs)
+      throw new Error(`another setup has not finished; if none is running, delete ${SETUP_LOCK}`);
+    if (pid !== undefined && !isOtherProcess(pid)) {
+      rmSync(SETUP_LOCK, { force: true });
+      continue;
+    }
+    if (pid !== undefined && pid !== announcedPid)
+      console.error(`Waiting for process ${pid} to finish the setup…`);
+    announcedPid = pid;
+    await sleep(LOCK_POLL_MS);
+  }
+  process.once("exit", () => rmSync(SETUP_LOCK, { force: true }));
+}
+
+function tryLock() {
+  try {
+    writeFileSync(SETUP_LOCK, String(process.pid), { flag: "wx" });
+    return true;
+  } catch (error) {
+    if (error.code === "EEXIST") return false;
+    throw error;
+  }
+}
+
+/** Returns the ID in the lock, or `undefined` if its owner is just writing or deleting the file. */
+function lockOwner() {
+  try {
+    return Number(readFileSync(SETUP_LOCK, "utf8")) || undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns whether another process of this user has the ID. An interrupted setup leaves its lock. */
+function isOtherProcess(pid) {
+  try {
+    return pid !== process.pid && process.kill(pid, 0);
+  } catch {
+    return false;
+  }
 }
 
 /** Returns whether node_modules matches package-lock.json. Optional packages may be missing. */
