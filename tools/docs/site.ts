@@ -76,9 +76,12 @@ const mode = flags.build ? ["build"] : ["dev", "--host", host || "0.0.0.0", "--p
 const vitepress = spawn(
   process.execPath,
   ["node_modules/vitepress/bin/vitepress.js", ...mode, "--base", base],
-  { cwd: SITE, stdio: "inherit" },
+  // With a terminal as its input, VitePress would take Ctrl-C as a key, so no signal would arrive.
+  { cwd: SITE, stdio: ["ignore", "inherit", "inherit"] },
 );
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => vitepress.kill());
+// VitePress has nothing to save, and its orderly shutdown can hang while it optimizes dependencies.
+for (const signal of ["SIGINT", "SIGTERM"] as const)
+  process.on(signal, () => vitepress.kill("SIGKILL"));
 const [code] = (await once(vitepress, "exit")) as [number | null];
 process.exit(code ?? (flags.build ? 1 : 0));
 
