@@ -109,7 +109,8 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       question: "How many robots does a rumor miss?",
       protocol: "rumor",
       answer: `A robot stops pushing a rumor after k peers in a row already knew it, so gossip ends by itself and misses a fraction of the
-        robots: the *residue*. Increasing k by one divides the residue by about three or more, but even with k = 5, most runs miss a robot.`,
+        robots: the *residue*. Increasing k by one divides the residue by about three or more, but even with k = 5, most runs miss a robot.
+        The command therefore warns that they died out.`,
       options: [
         "--protocol rumor:k=1,2,3,4,5 --robots 1000 --words 1",
         "--copies 1 --synchronous --seeds 100 --measure residue",
@@ -306,7 +307,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
         kind: "real system",
         label: "Serf",
         text: `The [recorded](serf.md#where-the-prediction-fails) false suspicions per minute of ${SERF.agents} Serf agents that lose only UDP packets. Our 1,200 rounds
-          also last one minute.`,
+          also last one minute. No robot crashes, so the command warns that it has no detection times.`,
         valueAt: ({ loss }) =>
           Number(loss) === SERF.loss ? mean(SERF.falseSuspicionsPerMinute.tcpOpen) : undefined,
       },
