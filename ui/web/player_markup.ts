@@ -120,7 +120,7 @@ export const SECRET: Html = markup(`<section id="secret" aria-labelledby="secret
 
 /** Status line of a report page. The script replaces its text after loading. */
 export const STATUS: Html = markup(
-  '<p id="status" class="hint" role="status">The interactive views require JavaScript.</p>',
+  '<p id="status" class="hint" role="status"><noscript>The interactive views require JavaScript.</noscript></p>',
 );
 
 /** Markup for the message diagram, search box and message list. */
