@@ -15,11 +15,19 @@ import { createServer } from "node:net";
 const FIRST = 10_000;
 const END = 32_000;
 
+/**
+ * Each Vitest worker draws from its own part of the range. A port that one test has chosen but not
+ * yet bound would otherwise look free to a test in another worker.
+ */
+const PARTS = 8;
+const PART_SIZE = (END - FIRST) / PARTS;
+const PART_FIRST = FIRST + (Number(process.env["VITEST_POOL_ID"] ?? 0) % PARTS) * PART_SIZE;
+
 /** Returns `count` loopback ports that are free for both TCP and UDP. */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports = new Set<number>();
   while (ports.size < count) {
-    const port = randomInt(FIRST, END);
+    const port = PART_FIRST + randomInt(PART_SIZE);
     if (await isFree(port)) ports.add(port);
   }
   return [...ports];
