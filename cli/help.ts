@@ -79,10 +79,12 @@ async function showHelp(command: Command, [name, ...rest]: readonly string[]): P
   if (name === undefined) return command.outputHelp();
   const subcommand = command.commands.find((each) => each.name() === name);
   if (subcommand !== undefined) return showHelp(subcommand, rest);
-  const { PROGRAMS } = await import("../apps/glomers/programs.ts");
-  if (command.name() === "node" && Object.hasOwn(PROGRAMS, name) && rest.length === 0) {
-    await command.parseAsync([name, "--help"], { from: "user" });
-    return;
+  if (command.name() === "node" && rest.length === 0) {
+    const { PROGRAMS } = await import("../apps/glomers/programs.ts");
+    if (Object.hasOwn(PROGRAMS, name)) {
+      await command.parseAsync([name, "--help"], { from: "user" });
+      return;
+    }
   }
   const names = command.commands.map((each) => each.name());
   const expected = names.length === 0 ? "" : `; expected one of ${names.join(", ")}`;

@@ -21,14 +21,13 @@ import {
   advertiseOption,
   bindOption,
   type ClusterFlags,
-  clusterOption,
   clusterOptionsOf,
   dataDirOption,
-  keyFileOption,
   peersOption,
 } from "../shared/mesh_flags.ts";
+import { clusterOption, keyFileOption } from "../shared/shared_options.ts";
 import { commandLogger } from "../shared/mesh_logger.ts";
-import { findRedisWith } from "../shared/shared_options.ts";
+import { findRedisWith } from "../shared/find_redis.ts";
 import { type Address, formatAddress, runName } from "../shared/values.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { settingOf } from "../../robots/settings.ts";

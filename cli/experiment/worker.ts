@@ -13,12 +13,8 @@ import type { FoundRedis } from "../../redis_server/find.ts";
 import { PROTOCOL_NAMES } from "../../robots/protocols/choice.ts";
 import { RedisRejectedError } from "../../robots/redis/errors.ts";
 import { RetryUntil } from "../run/retry_until.ts";
-import {
-  findSharedRedis,
-  hostNameOption,
-  logLevelOption,
-  redisOption,
-} from "../shared/shared_options.ts";
+import { hostNameOption, logLevelOption, redisOption } from "../shared/shared_options.ts";
+import { findSharedRedis } from "../shared/find_redis.ts";
 import { Interruption } from "../shared/signals.ts";
 import { jobsOption } from "../sim/request.ts";
 

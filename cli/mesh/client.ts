@@ -20,12 +20,11 @@ import { printable, printableJson } from "../../ui/terminal/printable.ts";
 import { table } from "../../ui/terminal/table.ts";
 import {
   type ClusterFlags,
-  clusterOption,
   clusterOptionsOf,
   guestHost,
-  keyFileOption,
   peersOption,
 } from "../shared/mesh_flags.ts";
+import { clusterOption, keyFileOption } from "../shared/shared_options.ts";
 import { withFlagNames } from "../shared/mesh_logger.ts";
 import { Interruption } from "../shared/signals.ts";
 import { durationOption } from "../shared/values.ts";

@@ -16,11 +16,9 @@ import {
   bindOption,
   bootstrapExpectOption,
   type ClusterFlags,
-  clusterOption,
   clusterOptionsOf,
   dataDirOption,
   idOption,
-  keyFileOption,
   peersOption,
 } from "../shared/mesh_flags.ts";
 import { commandLogger } from "../shared/mesh_logger.ts";
@@ -36,7 +34,7 @@ import {
   isTemporaryNode,
   jsonOf,
 } from "./shell.ts";
-import { rejectLeadingOptions } from "../shared/shared_options.ts";
+import { clusterOption, keyFileOption, rejectLeadingOptions } from "../shared/shared_options.ts";
 import { onSignals } from "../shared/signals.ts";
 import { formatAddress, LOOPBACK, rate } from "../shared/values.ts";
 

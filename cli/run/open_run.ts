@@ -12,12 +12,8 @@ import type { FoundRedis } from "../../redis_server/find.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import type { UserError } from "../../lib/platform/user_error.ts";
-import {
-  runsDirOption,
-  redisOfRun,
-  redisOption,
-  RunNotFoundError,
-} from "../shared/shared_options.ts";
+import { runsDirOption, redisOption } from "../shared/shared_options.ts";
+import { redisOfRun, RunNotFoundError } from "../shared/find_redis.ts";
 import { runName } from "../shared/values.ts";
 
 export interface RunFlags {

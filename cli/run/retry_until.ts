@@ -4,7 +4,7 @@
  * @module
  */
 import { UserError } from "../../lib/platform/user_error.ts";
-import { RunNotFoundError } from "../shared/shared_options.ts";
+import { RunNotFoundError } from "../shared/find_redis.ts";
 import { outlastOutage } from "../../robots/redis/errors.ts";
 
 /**

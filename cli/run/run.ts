@@ -26,13 +26,13 @@ import { listenOptionsOf, type PageFlags, withPageOptions } from "../shared/serv
 import {
   runsDirOption,
   findExplicitOption,
-  findRedisWith,
   hostNameOption,
   jsonOption,
   logLevelOption,
   redisOption,
   booleanFromEnv,
 } from "../shared/shared_options.ts";
+import { findRedisWith } from "../shared/find_redis.ts";
 import { type Address, durationOption, runName, integerInRange } from "../shared/values.ts";
 import { DAY_MS, durationArgument, formatDuration } from "../../lib/format.ts";
 import { RunSession } from "./run_session.ts";

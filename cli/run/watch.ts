@@ -16,18 +16,9 @@ import {
 } from "../../coordinator/results/run_directory.ts";
 import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { serveReport } from "../../coordinator/page/serve_report.ts";
-import { watchMesh } from "../../apps/dashboard/watch_mesh.ts";
 import { openRunPage } from "../../coordinator/page/run_page.ts";
-import { InvalidValueError } from "../../lib/errors.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import {
-  type ClusterFlags,
-  clusterOption,
-  clusterOptionsOf,
-  guestHost,
-  keyFileOption,
-} from "../shared/mesh_flags.ts";
-import { commandLogger, withFlagNames } from "../shared/mesh_logger.ts";
+import type { ClusterFlags } from "../shared/mesh_flags.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { ignoreOutage } from "../../robots/redis/errors.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
@@ -40,8 +31,13 @@ import {
   withPageOptions,
   keepServingUntilSignal,
 } from "../shared/serve.ts";
-import { findExplicitOption, runsDirOption, redisOption } from "../shared/shared_options.ts";
-import { PORT_MAX } from "../shared/values.ts";
+import {
+  clusterOption,
+  findExplicitOption,
+  keyFileOption,
+  redisOption,
+  runsDirOption,
+} from "../shared/shared_options.ts";
 
 interface Flags extends RunFlags, ListenOptions, ClusterFlags {
   readonly control?: boolean;
@@ -49,10 +45,7 @@ interface Flags extends RunFlags, ListenOptions, ClusterFlags {
 }
 
 /** Matches the HOST:PORT address of a mesh member. */
-const MEMBER_ADDRESS_PATTERN = /^\[?([\w.:-]+)\]?:(\d{1,5})$/;
-
-/** This command takes its seed as an argument instead of --peers. */
-const MESH_FLAG_NAMES = { peers: "the address" };
+const MEMBER_ADDRESS_PATTERN = /^\[?[\w.:-]+\]?:\d{1,5}$/;
 
 /** The options that apply to only some kinds of target. */
 const TARGET_OPTIONS = ["control", "repeat", "redis", "dir", "keyFile", "cluster"];
@@ -133,6 +126,7 @@ async function perform(
   };
   if (target !== undefined && MEMBER_ADDRESS_PATTERN.test(target)) {
     accept("a mesh", "keyFile", "cluster");
+    const { showMesh } = await import("../mesh/watch.ts");
     return showMesh(target, flags);
   }
   if (target !== undefined && !isRunName(target) && !isDirectory(target)) {
@@ -213,28 +207,4 @@ async function showRun(run: RunName, flags: Flags): Promise<void> {
     };
     await keepServingUntilSignal({ url: page.url, close }, "live");
   });
-}
-
-async function showMesh(member: string, flags: Flags): Promise<void> {
-  const { port, host, allowedHosts, keyFile } = flags;
-  const [, , memberPort] = MEMBER_ADDRESS_PATTERN.exec(member)!;
-  if (Number(memberPort) < 1 || Number(memberPort) > PORT_MAX) {
-    throw new UserError(`cannot watch ${member}: its port must be from 1 to ${PORT_MAX}`, 2);
-  }
-  const connection = {
-    ...clusterOptionsOf(flags),
-    peers: [member],
-    bind: { host: await guestHost({ keyFile, peers: [member] }) },
-    logger: commandLogger((line) => process.stderr.write(`${line}\n`), MESH_FLAG_NAMES),
-  };
-  const options = { connection, port, host, allowedHosts, formatError };
-  const server = await watchMesh(options).catch((error: unknown) => {
-    if (!(error instanceof InvalidValueError)) throw error;
-    throw new UserError(`cannot watch ${member}: ${formatError(error.message)}`, 2);
-  });
-  await keepServingUntilSignal(server, "live");
-}
-
-function formatError(message: string): string {
-  return withFlagNames(message, MESH_FLAG_NAMES);
 }

@@ -13,13 +13,12 @@ import {
   advertiseOption,
   bindOption,
   bootstrapExpectOption,
-  clusterOption,
   clusterOptionsOf,
   dataDirOption,
   idOption,
-  keyFileOption,
   peersOption,
 } from "../shared/mesh_flags.ts";
+import { clusterOption, keyFileOption } from "../shared/shared_options.ts";
 import { commandLogger, withFlagNames } from "../shared/mesh_logger.ts";
 import { readText } from "../../lib/platform/read_input.ts";
 import { allowedHostsOption } from "../shared/serve.ts";

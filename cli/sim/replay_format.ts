@@ -6,8 +6,7 @@
 import { z } from "zod";
 import { robotScenario } from "../../lab/replay/scenario_schema.ts";
 import { isObject } from "../../lib/json.ts";
-import { scenarioReplayFormat } from "../../lib/simulation/scenario_replay.ts";
-import { programScenario } from "../../workbench/programs/replay_format.ts";
+import { programScenario, scenarioReplayFormat } from "../../lib/simulation/scenario_replay.ts";
 
 /** Only a clone can run these systems. They are recognized so that the error can say so. */
 const cloneScenario = z.object({ system: z.enum(["mesh", "chat"]) });

@@ -4,13 +4,11 @@
  *
  * @module
  */
-import { destination, type DestinationStream, type Logger, pino } from "pino";
+import { destination, type DestinationStream, type LevelWithSilent, type Logger, pino } from "pino";
 
 export type { Logger };
 
-export const LOG_LEVELS = ["silent", "error", "warn", "info", "debug", "trace"] as const;
-
-export type LogLevel = (typeof LOG_LEVELS)[number];
+export type LogLevel = Exclude<LevelWithSilent, "fatal">;
 
 /**
  * Creates a logger that includes `fields` in every line.

@@ -5,6 +5,8 @@
  */
 import type { FaultPlan } from "../faults/plan.ts";
 import type { GossipResult } from "../gossip/result.ts";
+import { VERSION } from "../platform/version.ts";
+import type { ScenarioReplay } from "./scenario_replay.ts";
 
 /** Statistics and violations of one simulated run. */
 export interface SimulationOutcome {
@@ -121,4 +123,30 @@ export interface Violation {
   readonly what: string;
   /** Tells the failures of one checker apart, such as by the source location of an assertion. */
   readonly origin?: string;
+}
+
+/** Says why a seed cannot be simulated. */
+export function describeRefusal(seed: string, { what }: Violation): string {
+  return `cannot simulate seed ${seed} ${what}`;
+}
+
+/** Returns whether a replay has the recorded trace, and the likely reason if it does not. */
+export function compareWithRecording(
+  replay: ScenarioReplay,
+  { traceHash, redis }: SimulationOutcome,
+): string {
+  const { trace, hearsay, node = process.version } = replay;
+  const servers =
+    replay.redis && redis && replay.redis !== redis
+      ? `recorded with ${replay.redis}, replayed with ${redis}`
+      : undefined;
+  if (traceHash === trace)
+    return `trace matches the recording: ${trace}${servers === undefined ? "" : ` (${servers})`}`;
+  let cause = "the code has changed";
+  if (node !== process.version)
+    cause = `recorded with Node.js ${node}, replayed with ${process.version}`;
+  if (hearsay !== VERSION) cause = `recorded with hearsay ${hearsay}, replayed with ${VERSION}`;
+  if (servers !== undefined)
+    cause = cause.startsWith("recorded") ? `${cause}; ${servers}` : servers;
+  return `trace differs from the recording: ${traceHash} instead of ${trace} (${cause})`;
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import { z } from "zod";
-import { replayFormat } from "./replay_file.ts";
+import { programPlanSchema, replayFormat } from "./replay_file.ts";
 import { VIRTUAL_MS_MAX } from "./scenario.ts";
 
 /** One microsecond, the simulator's time resolution. */
@@ -40,6 +40,18 @@ export type ScenarioReplay<S = unknown> = Omit<
   z.infer<ReturnType<typeof scenarioReplayFormat>["schema"]>,
   "scenario"
 > & { readonly scenario: S };
+
+/** The schema of the workbench's `ProgramScenario`. `hearsay sim` reads it without loading the workbench. */
+export const programScenario = z.strictObject({
+  system: z.literal("program", '"program" to replay a test'),
+  ...COMMON_FIELDS,
+  plan: programPlanSchema.optional(),
+  timeLimitMs: z.number().positive().optional(),
+  file: z.string().optional(),
+});
+
+/** The format that `simulate()` and `hearsay sim FILE` write. */
+export const PROGRAM_REPLAY = scenarioReplayFormat(programScenario);
 
 /** Returns a schema for a virtual time of at least `min` milliseconds. */
 export function timeMs(min: number): z.ZodNumber {

@@ -4,7 +4,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { redisOfRun } from "../../cli/shared/shared_options.ts";
+import { redisOfRun } from "../../cli/shared/find_redis.ts";
 import { connect } from "../../robots/redis/connect.ts";
 import { eventually } from "../support/eventually.ts";
 import {

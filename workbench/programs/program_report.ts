@@ -7,11 +7,9 @@
 import { describeRule } from "../../lib/faults/describe.ts";
 import type { FaultPlan, Rule } from "../../lib/faults/plan.ts";
 import { formatThousands, pluralize } from "../../lib/format.ts";
-import { VERSION } from "../../lib/platform/version.ts";
 import { DETERMINISTIC, NOT_SIMULATED } from "../../lib/simulation/exceptions.ts";
 import type { SimulationOutcome, Violation } from "../../lib/simulation/outcome.ts";
 import { COMMON_DEFAULTS, type Scenario } from "../../lib/simulation/scenario.ts";
-import type { ScenarioReplay } from "../../lib/simulation/scenario_replay.ts";
 import type { Series } from "../../lib/simulation/seeds.ts";
 import { cutShortRemark, type Shrunk } from "../../lib/simulation/shrinking.ts";
 import type { Tally } from "../../lib/simulation/tally.ts";
@@ -58,11 +56,6 @@ export function describeHostRule(rule: Rule): string {
 
 export function describeFailure({ checker, atMs, what }: Violation): string {
   return checker === DETERMINISTIC ? what : `at ${formatThousands(Math.round(atMs))} ms ${what}`;
-}
-
-/** Says why a seed cannot be simulated. */
-export function describeRefusal(seed: string, { what }: Violation): string {
-  return `cannot simulate seed ${seed} ${what}`;
 }
 
 /** Formats every line of a run's trace. */
@@ -138,27 +131,6 @@ function probeParagraphs({ lines = [] }: SimulationOutcome): string[] {
 
 function wrap(lines: readonly string[]): string {
   return lines.map((line) => wrapLine(line, COLUMNS_DEFAULT)).join("\n");
-}
-
-/** Returns whether a replay has the recorded trace, and the likely reason if it does not. */
-export function compareWithRecording(
-  replay: ScenarioReplay,
-  { traceHash, redis }: SimulationOutcome,
-): string {
-  const { trace, hearsay, node = process.version } = replay;
-  const servers =
-    replay.redis && redis && replay.redis !== redis
-      ? `recorded with ${replay.redis}, replayed with ${redis}`
-      : undefined;
-  if (traceHash === trace)
-    return `trace matches the recording: ${trace}${servers === undefined ? "" : ` (${servers})`}`;
-  let cause = "the code has changed";
-  if (node !== process.version)
-    cause = `recorded with Node.js ${node}, replayed with ${process.version}`;
-  if (hearsay !== VERSION) cause = `recorded with hearsay ${hearsay}, replayed with ${VERSION}`;
-  if (servers !== undefined)
-    cause = cause.startsWith("recorded") ? `${cause}; ${servers}` : servers;
-  return `trace differs from the recording: ${traceHash} instead of ${trace} (${cause})`;
 }
 
 /** Returns why runs that all passed have tested too little, and what to change. */

@@ -9,7 +9,11 @@ import { inspect } from "node:util";
 import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 import { checkOptions, type OptionRule } from "../../lib/options.ts";
 import { DETERMINISTIC, NO_ESCAPE } from "../../lib/simulation/exceptions.ts";
-import type { Evidence } from "../../lib/simulation/outcome.ts";
+import {
+  compareWithRecording,
+  describeRefusal,
+  type Evidence,
+} from "../../lib/simulation/outcome.ts";
 import { VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
 import type { ScenarioReplay } from "../../lib/simulation/scenario_replay.ts";
 import { parseSeeds } from "../../lib/simulation/seeds.ts";
@@ -18,9 +22,7 @@ import { driveAsync } from "../../lib/simulation/shrinking.ts";
 import { Tally } from "../../lib/simulation/tally.ts";
 import { type CheckedRun, CheckedRunner, isTestFunction } from "./checked_runner.ts";
 import {
-  compareWithRecording,
   describeHostRule,
-  describeRefusal,
   failureParagraphs,
   PROGRAM_SCENARIO,
   type ProgramScenario,
@@ -268,7 +270,7 @@ async function readRecording(path: string): Promise<ScenarioReplay<ProgramScenar
 function loadReplayFormat() {
   return withRuntime(async () => ({
     ...(await import("../../lib/simulation/replay_file.ts")),
-    ...(await import("./replay_format.ts")),
+    ...(await import("../../lib/simulation/scenario_replay.ts")),
   }));
 }
 

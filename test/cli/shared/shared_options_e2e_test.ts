@@ -2,7 +2,7 @@ import fs from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { expect, onTestFinished, test, vi } from "vitest";
 
-import { redisOfRun } from "../../../cli/shared/shared_options.ts";
+import { redisOfRun } from "../../../cli/shared/find_redis.ts";
 import { sleep } from "../../../lib/platform/deadline.ts";
 import type { RunName } from "../../../robots/redis/keys.ts";
 import { shortenInterval } from "../../coordinator/fakes.ts";
