@@ -46,16 +46,21 @@ a third party. Its hash is pinned in bin/node_packages.json…`;
 const DOWNLOAD_TIMEOUT_MS = 180_000;
 
 /**
- * Links node_modules/.bin/node to a supported Node.js binary. Logs to stderr if the link changes.
+ * Returns the `path`, `version` and `source` of a supported Node.js binary.
  *
  * @throws Error if no supported binary can be found or downloaded.
  */
-export function selectNode() {
-  const { path, version, source } =
+export function findNode() {
+  return (
     probe(findOnPath("node"), "system") ??
     probe(cachedNode(), "downloaded earlier") ??
     probe(process.execPath, "system") ??
-    download();
+    download()
+  );
+}
+
+/** Links node_modules/.bin/node to the result of `findNode`. Logs to stderr if the link changes. */
+export function linkNode({ path, version, source }) {
   if (link(path)) console.error(`Using Node ${version} (${source}): ${path}`);
 }
 

@@ -1,6 +1,7 @@
 /**
  * Sets up a git checkout before `npm start` or `npm test`. Installs the dependencies if they do not
- * match the lockfile, and then selects a supported Node.js binary.
+ * match the lockfile, and selects a supported Node.js binary. With `--omit=dev`, it installs only what
+ * the `hearsay` command needs, but keeps the development dependencies if they are already there.
  *
  * Scripts in package.json start with `npm run -s setup`. A `pre` hook would be skipped with
  * `ignore-scripts=true`. Running this file directly would make the shell remember the path of the
@@ -13,11 +14,11 @@
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { npmCommand, ROOT, SETUP_LOCK } from "./runtime.mjs";
-import { selectNode } from "./select_node.mjs";
+import { findNode, linkNode } from "./select_node.mjs";
 
 /**
  * Path of npm's hidden lockfile. npm writes this file last, so its presence means that the
@@ -25,6 +26,8 @@ import { selectNode } from "./select_node.mjs";
  */
 const INSTALLED = join(ROOT, "node_modules/.package-lock.json");
 const LOCKFILE = join(ROOT, "package-lock.json");
+
+const OMITS_DEV = process.argv.includes("--omit=dev");
 
 /** How long to wait for another setup. Even on a slow network, one takes only a few minutes. */
 const LOCK_TIMEOUT_MS = 600_000;
@@ -34,10 +37,11 @@ const LOCK_POLL_MS = 200;
 try {
   if (process.versions.deno === undefined) {
     // A checkout that is already set up takes no lock, so it may be read-only.
-    if (!isInstalled() || existsSync(SETUP_LOCK)) await lockUntilExit();
-    if (!isInstalled()) install();
-    selectNode();
-  } else if (!isInstalled()) {
+    if (!isInstalled(OMITS_DEV) || existsSync(SETUP_LOCK)) await lockUntilExit();
+    const node = findNode();
+    if (!isInstalled(OMITS_DEV)) install(node.path);
+    linkNode(node);
+  } else if (!isInstalled(OMITS_DEV)) {
     // Use Deno's installer, since npm may not be available. Node.js is not needed, because Deno
     // runs TypeScript natively.
     execFileSync(process.execPath, ["install", "--quiet"], {
@@ -102,15 +106,19 @@ function isOtherProcess(pid) {
   }
 }
 
-/** Returns whether node_modules matches package-lock.json. Optional packages may be missing. */
-function isInstalled() {
+/** Returns whether node_modules matches package-lock.json. */
+function isInstalled(omitsDev) {
   const locked = readPackages(LOCKFILE);
   const installed = readPackages(INSTALLED);
   if (locked === undefined || installed === undefined) return false;
-  const matches = ([path, { version, integrity, optional, devOptional }]) => {
+  // A clone needs the project's own optional dependencies to bundle its pages. They are optional only
+  // so that the Docker image can remove them.
+  const bundling = Object.keys(locked[""].optionalDependencies ?? {});
+  if (!bundling.every((name) => `node_modules/${name}` in installed)) return false;
+  const matches = ([path, { version, integrity, optional, devOptional, dev }]) => {
     const actual = installed[path];
     // The entry with an empty path is the project itself, which is never in node_modules.
-    if (actual === undefined) return path === "" || optional || devOptional;
+    if (actual === undefined) return path === "" || optional || devOptional || (dev && omitsDev);
     return actual.version === version && actual.integrity === integrity;
   };
   return (
@@ -129,20 +137,44 @@ function readPackages(file) {
   }
 }
 
-function install() {
-  console.error("Installing dependencies…");
+/** @param {string} supportedNode Path of the Node.js binary that will load the packages. */
+function install(supportedNode) {
+  // `npm ci` first empties node_modules, which would break a run in another terminal.
+  const lacksOnlyDev = isInstalled(true);
+  const hasDev = Object.values(readPackages(INSTALLED) ?? {}).some(({ dev }) => dev);
+  console.error(`Installing ${lacksOnlyDev ? "development " : ""}dependencies…`);
   // First delete the lockfile that npm keeps in node_modules. Otherwise, an interrupted
   // installation would look complete.
   rmSync(INSTALLED, { force: true });
-  // Include development dependencies, because a git checkout needs them to bundle its web pages at
-  // runtime.
-  const flags = "--include=dev --ignore-scripts --no-audit --no-fund --loglevel=error".split(" ");
-  const [command, args] = npmCommand(["ci", ...flags]);
+  const node = installsNativePackages(process.version) ? process.execPath : supportedNode;
+  const [command, args] = npmCommand(
+    [
+      ...(lacksOnlyDev ? ["install", "--no-save", "--package-lock"] : ["ci"]),
+      OMITS_DEV && !hasDev ? "--omit=dev" : "--include=dev",
+      ..."--include=optional --ignore-scripts --no-audit --no-fund --loglevel=error".split(" "),
+    ],
+    node,
+  );
+  const PATH = `${dirname(node)}${delimiter}${process.env.PATH}`;
   const { error, status, signal } = spawnSync(command, args, {
     cwd: ROOT,
+    env: node === process.execPath ? process.env : { ...process.env, PATH },
     stdio: ["ignore", "ignore", "inherit"],
   });
-  if (status === 0) return;
-  const cause = error ? `${command}: ${error.code}` : `npm ci exited with ${status ?? signal}`;
+  if (status === 0 && isInstalled(OMITS_DEV)) return;
+  let cause = `npm exited with ${status ?? signal}`;
+  if (error) cause = `${command}: ${error.code}`;
+  // npm does not fail if it cannot download an optional dependency.
+  else if (status === 0) cause = "npm skipped some of them; check the network and try again";
   throw new Error(`cannot install dependencies: ${cause}`);
+}
+
+/**
+ * Returns whether npm installs the bundler's native package under a Node version. It silently skips
+ * an optional package whose `engines` exclude that version. Other versions keep running npm
+ * themselves, because a distribution's npm may work only with the distribution's Node.
+ */
+function installsNativePackages(version) {
+  const [major, minor] = version.slice(1).split(".").map(Number);
+  return major > 22 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19);
 }

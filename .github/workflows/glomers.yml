@@ -112,7 +112,7 @@ jobs:
           java-version: "21"
       - name: Install hearsay and Maelstrom's plotting tools
         run: |
-          node bin/setup.mjs
+          node bin/setup.mjs --omit=dev
           sudo apt-get update -qq
           sudo apt-get install -y -qq --no-install-recommends gnuplot-nox graphviz
       - name: Unpack Maelstrom

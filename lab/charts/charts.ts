@@ -1,6 +1,6 @@
 /**
- * Turns the summary of an experiment into its charts. This module imports Observable Plot, a
- * development dependency, so only the page's bundled script and the tools may import it.
+ * Turns the summary of an experiment into its charts. This module imports Observable Plot, which
+ * the package does not install, so only the page's bundled script and the tools may import it.
  *
  * @module
  */

@@ -17,7 +17,13 @@ let project: ConsumerProject;
 beforeEach(async () => {
   clone = await ConsumerProject.install();
   project = await ConsumerProject.install();
-  const manifest = { ...MANIFEST, dependencies: {}, devDependencies: {}, peerDependencies: {} };
+  const manifest = {
+    ...MANIFEST,
+    dependencies: {},
+    devDependencies: {},
+    optionalDependencies: {},
+    peerDependencies: {},
+  };
   clone.write("package.json", JSON.stringify(manifest));
   clone.write("cli/main.ts", "");
   cpSync(join(ROOT, "bin"), join(clone.directory, "bin"), { recursive: true });

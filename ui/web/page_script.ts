@@ -2,7 +2,7 @@
  * Provides the browser script of a page as a single bundle.
  *
  * The npm package and the Docker image ship bundles prebuilt by `tools/bundle_pages.ts`. A source checkout
- * bundles on demand with rolldown, which is only a development dependency.
+ * bundles on demand with rolldown, which is an optional dependency.
  *
  * @module
  */
