@@ -14,7 +14,6 @@ import { agreementWithGossipsub, gossipsubAtFullSpeed } from "./agreement_gossip
 import { agreementWithSerf } from "./agreement_serf.ts";
 import { experimentCpu, experimentMillion, experimentQueue } from "./experiment.ts";
 import { fileTransfer } from "./file_transfer.ts";
-import { hop } from "./hop.ts";
 import { importTime } from "./mesh/import_time.ts";
 import { keys } from "./mesh/keys.ts";
 import { loss } from "./mesh/loss.ts";
@@ -33,13 +32,10 @@ import { simulatedHttp } from "./simulated_http.ts";
 import { simulator } from "./simulator.ts";
 import { start } from "./start.ts";
 import { streamAgreements } from "./stream_agreement.ts";
-import { transport } from "./transport.ts";
 import { workbench } from "./workbench.ts";
 import { observedGroups, observedProcesses } from "./observed_agreement.ts";
 
 export const BENCHMARKS: readonly Benchmark[] = [
-  transport,
-  hop,
   start,
   fileTransfer,
   agreementOfProcesses,
@@ -98,11 +94,11 @@ Examples:
   npm run bench
 
 Measure every row of two benchmarks, or every benchmark of a group:
-  npm run bench -- mesh:writes hop
+  npm run bench -- mesh:writes start
   npm run bench -- mesh
 
 Check that a benchmark still works:
-  npm run bench -- --quick hop
+  npm run bench -- --quick start
 
 Exit codes: 0 completed (even if a target is missed), 1 a benchmark failed,
 2 invalid usage.

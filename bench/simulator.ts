@@ -40,7 +40,7 @@ async function run({ quick, progress }: BenchContext): Promise<Measurement> {
     const rates = await interleave(rounds, { ours: rate("engine"), ceiling: rate("ceiling") });
     const rows = [
       {
-        label: `events, ${figure(robots)} robots, 64 words`,
+        label: `events without invariant checks, ${figure(robots)} robots, 64 words`,
         ours: `${figure(median(rates.ours))} M/s`,
         baseline: `${figure(median(rates.ceiling))} M/s typed arrays`,
         ...ratio(rates.ours, rates.ceiling),

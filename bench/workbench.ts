@@ -1,6 +1,7 @@
 /**
- * Benchmarks how fast `hearsay test` routes messages between node processes and how much latency it
- * adds. In the baseline, the same processes are connected directly by pipes.
+ * Benchmarks how fast the network of `hearsay test` routes messages between node processes and how
+ * much latency it adds. Unlike the command, it records no message. In the baseline, the same
+ * processes are connected directly by pipes.
  *
  * @module
  */
@@ -37,7 +38,7 @@ const REPLY_TIMEOUT_MS = 30_000;
 
 export const workbench: Benchmark = {
   name: "workbench",
-  description: "message rate of 'hearsay test' vs. direct pipes",
+  description: "message rate of the workbench's network vs. direct pipes",
   headlineRowCount: 1,
   run,
 };
@@ -55,7 +56,7 @@ async function run({ quick, progress }: BenchContext): Promise<Measurement> {
   const label = `overhead on ${LATENCY_MS} ms latency, ${trips} round trips`;
   const rows = [
     {
-      label: `messages between two nodes, ${figure(MESSAGES_IN_FLIGHT)} in flight`,
+      label: `unrecorded messages between two nodes, ${figure(MESSAGES_IN_FLIGHT)} in flight`,
       ours: perSecond(rates.ours),
       baseline: `${perSecond(rates.direct)} direct pipes`,
       ...ratio(rates.ours, rates.direct),

@@ -25,9 +25,9 @@ it("selects benchmarks by name, by group or with --all", () => {
 });
 
 it.each([
-  [["hop", "mesh:write"], 'unknown benchmark "mesh:write"'],
+  [["start", "mesh:write"], 'unknown benchmark "mesh:write"'],
   [["--al"], "Unknown option '--al'"],
-  [["--all", "hop"], "cannot combine --all with benchmark names"],
+  [["--all", "start"], "cannot combine --all with benchmark names"],
 ])("rejects %j as invalid usage", (args, problem) => {
   const message = `${problem}; see npm run bench -- --help`;
   expect(() => parseOptions(args)).toThrow(expect.objectContaining({ message, exitCode: 2 }));

@@ -35,33 +35,33 @@ function read(path: string): string {
   return readFileSync(join(root, path), "utf8");
 }
 
-function readWithoutHop(): string[] {
+function readWithoutStart(): string[] {
   return [
-    read(README).replaceAll(/^\| hop .*\n/gm, ""),
-    read(RESULTS).replace(/made by the hop benchmark[^]*made by the hop benchmark/, ""),
+    read(README).replaceAll(/^\| start .*\n/gm, ""),
+    read(RESULTS).replace(/made by the start benchmark[^]*made by the start benchmark/, ""),
   ];
 }
 
 it("lists the headline rows and other missed targets in the README, and every row in the results", () => {
-  recordRows("hop", [row("headline", 2), row("detail", 2), row("slow detail", 0.5)]);
+  recordRows("start", [row("headline", 2), row("detail", 2), row("slow detail", 0.5)]);
   const tables = read(README).split("## Other missed targets");
-  expect(tables.map((table) => table.match(/^\| hop .*/gm))).toEqual([
-    ["| hop | headline | 1 s | 1 s floor | 1x | <= 2x | reached | today |"],
-    ["| hop | slow detail | 1x | <= 0.5x |"],
+  expect(tables.map((table) => table.match(/^\| start .*/gm))).toEqual([
+    ["| start | headline | 1 s | 1 s floor | 1x | <= 2x | reached | today |"],
+    ["| start | slow detail | 1x | <= 0.5x |"],
   ]);
   expect(read(RESULTS)).toContain("| detail | 1 s |");
-  expect(read(RESULTS)).toContain("`npm run bench -- hop` on today: a laptop.");
+  expect(read(RESULTS)).toContain("`npm run bench -- start` on today: a laptop.");
 });
 
 it("keeps the recorded results of the benchmarks that did not run", () => {
-  const before = readWithoutHop();
-  recordRows("hop", [row("headline", 2), row("slow detail", 0.5)]);
-  expect(readWithoutHop()).toEqual(before);
+  const before = readWithoutStart();
+  recordRows("start", [row("headline", 2), row("slow detail", 0.5)]);
+  expect(readWithoutStart()).toEqual(before);
 });
 
 it("keeps the recorded results of a benchmark that skipped a row", () => {
   const before = [read(README), read(RESULTS)];
-  expect(recordRows("hop", [row("a", 2), { ...row("b", 2), skipReason: "no serf" }])).toBe(false);
+  expect(recordRows("start", [row("a", 2), { ...row("b", 2), skipReason: "no serf" }])).toBe(false);
   expect([read(README), read(RESULTS)]).toEqual(before);
 });
 
