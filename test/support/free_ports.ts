@@ -23,11 +23,14 @@ const PARTS = 8;
 const PART_SIZE = (END - FIRST) / PARTS;
 const PART_FIRST = FIRST + (Number(process.env["VITEST_POOL_ID"] ?? 0) % PARTS) * PART_SIZE;
 
+/** Ports are handed out in sequence, so that concurrent callers in one worker get different ones. */
+let nextIndex = randomInt(PART_SIZE);
+
 /** Returns `count` loopback ports that are free for both TCP and UDP. */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const ports = new Set<number>();
   while (ports.size < count) {
-    const port = PART_FIRST + randomInt(PART_SIZE);
+    const port = PART_FIRST + (nextIndex++ % PART_SIZE);
     if (await isFree(port)) ports.add(port);
   }
   return [...ports];
