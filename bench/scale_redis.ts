@@ -91,7 +91,8 @@ async function startShard(isClustered: boolean): Promise<Shard> {
   const settings = { bind: LOOPBACK, port, dir, save: "", hz: 100, ...cluster };
   const args = Object.entries(settings).flatMap(([name, value]) => [`--${name}`, `${value}`]);
   const server = await spawnGuarded(binary, args, dir);
-  // The client retries until the server listens.
+  // If another server has taken the port, it would answer instead, and spoil the measurement.
+  await waitFor(`Redis to listen on port ${port}`, server.isListening);
   const redis = new Redis(port, LOOPBACK).on("error", () => {});
   return { server, port, busPort, redis };
 }

@@ -9,7 +9,7 @@ import { rm } from "node:fs/promises";
 import { basename } from "node:path";
 
 import { withDeadline } from "../lib/platform/deadline.ts";
-import type { GuardedProcess } from "./guard.ts";
+import { type GuardedProcess, LISTENING_LOG_LINE } from "./guard.ts";
 import { errorLine, removeAfterExit, runTool, stallTimeoutMs } from "./tool.ts";
 
 /** A container engine that has the Redis image. */
@@ -90,10 +90,12 @@ export async function spawnContainer(
   // Ignore EPIPE: the client may exit before the pipe is closed.
   client.stdin.on("error", () => {});
   let logTail = "";
+  let isListening = false;
   for (const stream of [client.stdout, client.stderr]) {
-    stream
-      .setEncoding("utf8")
-      .on("data", (text: string) => (logTail = (logTail + text).slice(-2_000)));
+    stream.setEncoding("utf8").on("data", (text: string) => {
+      isListening ||= LISTENING_LOG_LINE.test(logTail + text);
+      logTail = (logTail + text).slice(-2_000);
+    });
   }
   const exited = once(client, "close").then(async () => {
     await rm(directory, { recursive: true, force: true }).then(cancelCleanup, () => {});
@@ -112,5 +114,5 @@ export async function spawnContainer(
     });
   };
   let stopping: Promise<void> | undefined;
-  return { pid: client.pid!, exited, stop: () => (stopping ??= stop()) };
+  return { pid: client.pid!, isListening: async () => isListening, exited, stop: () => (stopping ??= stop()) };
 }

@@ -5,6 +5,8 @@
  * @module
  */
 import { spawn } from "node:child_process";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { createInterface } from "node:readline";
 
 import { withDeadline } from "../lib/platform/deadline.ts";
@@ -13,11 +15,19 @@ import { environmentOf, type RedisBinary } from "./binary.ts";
 
 export interface GuardedProcess {
   readonly pid: number;
+  /**
+   * Checks whether the server has logged that it listens. Until then, a reply on its port may come
+   * from another program.
+   */
+  readonly isListening: () => Promise<boolean>;
   /** Resolves with the server's last log lines once the server and the guard have exited. */
   readonly exited: Promise<string>;
   /** Stops the server and the guard in bounded time. Idempotent; never rejects. */
   readonly stop: () => Promise<void>;
 }
+
+/** The lines that a server and a Sentinel log once they have bound all of their ports. */
+export const LISTENING_LOG_LINE = /ready to accept connections|Sentinel ID is/i;
 
 /**
  * Shell script that stops the server when this process dies. The script blocks reading a pipe from
@@ -108,6 +118,9 @@ export async function spawnGuarded(
     signalProcess(pid, "SIGKILL");
     guard.kill("SIGKILL");
   };
+  // The log is missing before the server starts and after it exits.
+  const isListening = async (): Promise<boolean> =>
+    LISTENING_LOG_LINE.test(await readFile(join(directory, "log"), "utf8").catch(() => ""));
   let stopping: Promise<void> | undefined;
-  return { pid, exited, stop: () => (stopping ??= stop()) };
+  return { pid, isListening, exited, stop: () => (stopping ??= stop()) };
 }

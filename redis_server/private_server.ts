@@ -62,10 +62,7 @@ const START_TIMEOUT_MS = 10_000;
 /** Startup timeout for a container, whose engine must also create a network and a file system. */
 const CONTAINER_START_TIMEOUT_MS = 30_000;
 const START_POLL_MS = 5;
-/**
- * Timeout for one readiness probe. It is short because the port may belong to an unrelated program
- * that never responds.
- */
+/** Timeout for one readiness probe. A probe that fails is repeated until the startup timeout. */
 const PROBE_TIMEOUT_MS = 500;
 /**
  * Maximum number of ports to try. Another program can take a free port before the server binds it.
@@ -201,8 +198,8 @@ function serverArgs(port: number, directory: string, options: PrivateServerOptio
 }
 
 /**
- * Waits until `server` responds on `port`. The PID check rules out another Redis server on the same
- * port.
+ * Waits until `server` responds on `port`. A probe contains the password, so none is sent before the
+ * server has bound the port, which another program may have taken.
  */
 async function waitUntilReady(
   server: GuardedProcess,
@@ -214,7 +211,7 @@ async function waitUntilReady(
   const deadlineMs = performance.now() + timeoutMs;
   let ended: string | undefined;
   void server.exited.then((logTail) => (ended = logTail));
-  let last = "no response";
+  let last = "the server has not logged that it is ready";
   while (performance.now() < deadlineMs) {
     if (ended !== undefined) {
       if (/Address already in use|port is already allocated/i.test(ended)) {
@@ -225,6 +222,8 @@ async function waitUntilReady(
         `cannot start a private Redis server: ${line || "the server exited immediately"}`,
       );
     }
+    await sleep(START_POLL_MS);
+    if (!(await server.isListening())) continue;
     try {
       const info = await probe(url, PROBE_TIMEOUT_MS);
       // A PID inside a container does not identify a process on this machine.
@@ -235,7 +234,6 @@ async function waitUntilReady(
       last = (error as Error).message;
       if (error instanceof UnsupportedServerError) throw error;
     }
-    await sleep(START_POLL_MS);
   }
   throw new UserError(
     `cannot start a private Redis server within ${formatDuration(timeoutMs)} (last error: ${last})`,

@@ -69,17 +69,23 @@ describe("startPrivateServer", () => {
     expect(await (await openRedis(two.url)).get("key")).toBeNull();
   });
 
-  it("fails with a one-line error when the port is in use", async () => {
-    const taken = createServer();
+  it("fails with a one-line error when the port is in use, and sends nothing to it", async () => {
+    const onConnection = vi.fn<() => void>();
+    const taken = createServer(onConnection);
     await new Promise<void>((resolve) => {
       taken.listen(0, "127.0.0.1", resolve);
     });
     onTestFinished(() => void taken.close());
     const { port } = taken.address() as AddressInfo;
-    const start = startPrivateServer(redisBinary(), { port });
+    // The delay leaves time for a probe before the server finds that it cannot listen.
+    const binary = redisBinary();
+    const path = join(await temporaryDirectory(), "redis-server");
+    await writeFile(path, `#!/bin/sh\nsleep 0.2\nexec "${binary.path}" "$@"\n`, { mode: 0o755 });
+    const start = startPrivateServer({ ...binary, path }, { port, password: "secret" });
     await expect(start).rejects.toThrow(
       new UserError(`cannot start a private Redis server: port ${port} is in use`),
     );
+    expect(onConnection).not.toHaveBeenCalled();
   });
 
   it("does not mistake another Redis on the same port for its own server", async () => {

@@ -11,6 +11,7 @@ import { onTestFinished } from "vitest";
 
 import { spawnGuarded } from "../../redis_server/guard.ts";
 import { tlsOptions } from "../../robots/redis/tls.ts";
+import { eventually } from "./eventually.ts";
 import { freePorts } from "./free_ports.ts";
 import { redisBinary } from "./redis.ts";
 
@@ -53,11 +54,15 @@ export async function startNode(
   const redis = new Redis(port, LOOPBACK, {
     ...(security.password !== undefined && { password: security.password }),
     ...(security.tls && { tls: tlsOptions({ HEARSAY_REDIS_CA: security.tls.cert }) }),
+    lazyConnect: true,
     retryStrategy: () => 50,
     maxRetriesPerRequest: null,
   }).on("error", () => {});
+  let log: string | undefined;
+  void server.exited.then((tail) => (log = tail));
   onTestFinished(async () => {
     redis.disconnect();
+    if (log !== undefined) return;
     try {
       // SIGTERM would not end a frozen server, and makes a primary wait for its replicas.
       process.kill(server.pid, "SIGKILL");
@@ -66,7 +71,9 @@ export async function startNode(
     }
     await server.stop();
   });
-  const reply = await Promise.race([redis.ping(), server.exited]);
+  // If another server has taken the port, it would answer the PING.
+  await eventually(async () => log !== undefined || (await server.isListening()));
+  const reply = log ?? (await Promise.race([redis.ping(), server.exited]));
   if (reply === "PONG") return { port, busPort, pid: server.pid, redis };
   if (/Address already in use/i.test(reply)) return startNode(mode, security, settings);
   throw new Error(`cannot start Redis: ${reply}`);
