@@ -1,8 +1,11 @@
 /**
  * Uses the Redis clock as the common time base of a multi-machine run. Shared timestamps (the start
  * time and stream entry IDs) are in Redis time, and each process converts them to its own
- * {@linkcode monotonicNowMs}. Wall clocks of different machines are never compared, so their skew
+ * {@linkcode monotonicNowMs}. The wall clocks of the other machines are never compared, so their skew
  * and jumps have no effect.
+ *
+ * A jump of the Redis clock does not move time zero in a process that already knows it. Otherwise,
+ * a timestamp that is written before the jump and read after it is wrong by the size of the jump.
  *
  * @module
  */
@@ -21,6 +24,7 @@ export class RedisClock {
   #offsetMsMin = -Infinity;
   #offsetMsMax = Infinity;
   #readAtMs = 0;
+  #jumpsMs = 0;
 
   /**
    * How far the local clock is ahead, accurate to half of the fastest recent round trip, or
@@ -28,6 +32,11 @@ export class RedisClock {
    */
   get offsetMs(): number | undefined {
     return this.#offsetMsMax === Infinity ? undefined : (this.#offsetMsMin + this.#offsetMsMax) / 2;
+  }
+
+  /** The sum of the changes of {@linkcode offsetMs} that were jumps instead of refinements. */
+  get jumpsMs(): number {
+    return this.#jumpsMs;
   }
 
   /**
@@ -40,11 +49,15 @@ export class RedisClock {
   record(time: readonly (number | string)[], sentAtMs: number, nowMs = monotonicNowMs()): number {
     const redisMs = Number(time[0]) * 1000 + Number(time[1]) / 1000;
     const driftMs = (nowMs - this.#readAtMs) * DRIFT_MAX;
+    const previousMs = this.offsetMs;
+    const lowMs = sentAtMs - redisMs;
+    const highMs = nowMs - redisMs;
     // If a clock has jumped, the intervals do not overlap, and both bounds move into the new one.
-    const clamp = (ms: number): number =>
-      Math.min(Math.max(ms, sentAtMs - redisMs), nowMs - redisMs);
+    const hasJumped = lowMs > this.#offsetMsMax + driftMs || highMs < this.#offsetMsMin - driftMs;
+    const clamp = (ms: number): number => Math.min(Math.max(ms, lowMs), highMs);
     this.#offsetMsMin = clamp(this.#offsetMsMin - driftMs);
     this.#offsetMsMax = clamp(this.#offsetMsMax + driftMs);
+    if (hasJumped) this.#jumpsMs += this.offsetMs! - previousMs!;
     this.#readAtMs = nowMs;
     return this.offsetMs!;
   }

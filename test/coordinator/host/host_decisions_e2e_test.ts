@@ -776,7 +776,7 @@ describe("the end of an attempt", () => {
     await store.faults.set({ rules: [{ kind: "loss", rate: 1, untilMs: 200_000 }] });
     await start();
     await eventually(() => logged("coordinator-absent").length === 1);
-    await poll(220_000);
+    await Promise.race([poll(220_000), host.ended]);
     expect(logged("run-overdue")).toEqual([]);
     advance(60_000);
     await host.ended;

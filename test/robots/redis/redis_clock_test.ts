@@ -22,6 +22,15 @@ test.each([
 });
 
 test.each([3_600_000, -3_600_000])("follows a jump of %d ms", (jumpMs) => {
-  const offsetMs = synchronized().record([8 + jumpMs / 1000, 0], 8999, 9001);
+  const clock = synchronized();
+  const offsetMs = clock.record([8 + jumpMs / 1000, 0], 8999, 9001);
   expect(Math.abs(offsetMs - (1000 - jumpMs))).toBeLessThanOrEqual(1);
+  expect(offsetMs - clock.jumpsMs).toBe(1000);
+});
+
+test("does not count the refinement of a slow first reading as a jump", () => {
+  const clock = new RedisClock();
+  clock.record([7, 0], 7999, 11_000);
+  expect(clock.record([11, 0], 11_999, 12_001)).toBeCloseTo(1000, 0);
+  expect(clock.jumpsMs).toBe(0);
 });

@@ -17,6 +17,7 @@ import type { RosterEntry } from "../../../robots/redis/run_config.ts";
 import { robotId } from "../../../lib/ids.ts";
 import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
+import { stopClock } from "../../coordinator/fakes.ts";
 import { freshRun, openRedis, startRedis } from "../../support/redis.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
 import { useVirtualTime } from "../../support/virtual_time.ts";
@@ -244,6 +245,21 @@ test("converts start times between the clocks of Redis and of this machine", asy
   for (const each of [run, (await store.describe())!]) {
     expect(Math.abs(each.startedAtMs - startedAtMs)).toBeLessThan(60_000);
   }
+});
+
+test("keeps time zero if the clock of Redis jumps relative to the local one", async () => {
+  const store = await createdStore();
+  const jump = stopClock();
+  await store.open();
+  // The store must not compensate for a jump that precedes time zero.
+  jump(60_000);
+  await store.start();
+  const startedAtMs = monotonicNowMs();
+  jump(3_600_000);
+  await store.poll();
+  expect(store.startedAtMs).toEqual(near(startedAtMs));
+  jump(-1_800_000);
+  expect((await store.describe())!.startedAtMs).toEqual(near(startedAtMs));
 });
 
 test("announces a fault plan, and rereads neither it nor the groups while they are unchanged", async () => {

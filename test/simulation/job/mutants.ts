@@ -304,7 +304,11 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
   {
     name: "robots_do_not_wait",
     edits: [
-      { file: RUN_STORE, find: "??= startedAtMs ?? undefined", replace: '??= startedAtMs ?? "0"' },
+      {
+        file: RUN_STORE,
+        find: '"lost") this.#adoptTimeZero(startedAtMs',
+        replace: '"lost") this.#adoptTimeZero(startedAtMs ?? "0"',
+      },
     ],
     violation: /gossiped before time zero was set/,
   },
