@@ -114,5 +114,10 @@ export async function spawnContainer(
     });
   };
   let stopping: Promise<void> | undefined;
-  return { pid: client.pid!, isListening: async () => isListening, exited, stop: () => (stopping ??= stop()) };
+  return {
+    pid: client.pid!,
+    isListening: async () => isListening,
+    exited,
+    stop: () => (stopping ??= stop()),
+  };
 }

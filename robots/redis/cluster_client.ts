@@ -44,8 +44,11 @@ export class SendOnceCluster extends Cluster {
       ...options,
       retryDelayOnFailover: 0,
       retryDelayOnClusterDown: 0,
-      commandTimeoutIncludesOfflineQueue: true,
     });
+    // A redirected command bypasses `sendCommand`, and would wait for the whole outage.
+    this.on("reconnecting", () =>
+      this["flushQueue"](new Error("cannot redirect: not connected to the Redis Cluster")),
+    );
   }
 
   /**

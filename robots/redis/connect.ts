@@ -6,7 +6,6 @@
 import type { ConnectionOptions } from "node:tls";
 import {
   Cluster,
-  Command,
   Redis,
   type RedisOptions,
   type SentinelAddress,
@@ -72,16 +71,19 @@ const BLOCK_MS_MAX = 1_000;
  * dead.
  */
 const BLOCK_GRACE_MS = 2_000;
-/** Minimum time between extensions of the timeouts, because each visits every pending command. */
-const EXTEND_INTERVAL_MS = 50;
+/** Interval at which a connection is checked for silence, and so the precision of its timeouts. */
+const SILENCE_CHECK_MS = 200;
 /** Minimum time between two checks of the server's role. A new attempt takes about as long to start. */
 const ROLE_CHECK_INTERVAL_MS = 1_000;
 /** Connection timeout. Even an intercontinental TLS handshake takes less than a second. */
 const CONNECT_TIMEOUT_MS = 5_000;
 /** Default timeout of `whenReady`. Connecting to a reachable server takes milliseconds. */
 const READY_TIMEOUT_MS = 5_000;
-/** A connection with pending commands is considered dead after this long without data. */
-const SOCKET_TIMEOUT_MS = 5_000;
+/**
+ * A connection with pending commands is considered dead after this long without data. Together with
+ * the wait for the first check, that takes less than 5 s.
+ */
+const SOCKET_TIMEOUT_MS = 4_600;
 /**
  * Socket timeout for BullMQ connections. It must exceed the 10 s that BullMQ's blocking commands
  * can take.
@@ -116,26 +118,47 @@ export function connect(url: string, options: RedisConnectOptions = {}): RedisCl
     const define = redis.defineCommand.bind(redis);
     redis.defineCommand = (name, script) =>
       define(name, { ...script, lua: withExpiry(script.lua) });
-  } else if (redis instanceof Cluster) redis.on("+node", extendTimeoutsOnProgress);
-  else extendTimeoutsOnProgress(redis);
+    return redis;
+  }
+  const { role, blockMsMax = BLOCK_MS_MAX, commandTimeoutMs = COMMAND_TIMEOUT_MS } = options;
+  const timeoutMs = role === "blocking" ? blockMsMax + BLOCK_GRACE_MS : commandTimeoutMs;
+  if (redis instanceof Cluster) redis.on("+node", (node: Redis) => failWhenSilent(node, timeoutMs));
+  else failWhenSilent(redis, timeoutMs);
   return redis;
 }
 
 /**
- * Restarts the timeouts of the pending commands whenever data arrives. On a slow link, a large reply
- * would otherwise make its command and all later ones time out, and retries would add to the load.
+ * Rejects the pending commands after each `timeoutMs` without data, and replaces a connection that
+ * stays silent.
+ *
+ * The timeouts of ioredis would also expire while a large reply arrives over a slow link, or while
+ * this process is suspended or busy, because Node.js runs overdue timers before it reads its sockets.
+ * This function counts checks instead of elapsed time, so a pause of any length counts only once.
  */
-function extendTimeoutsOnProgress(redis: Redis): void {
-  let extendedAtMs = 0;
-  const extend = (): void => {
-    const nowMs = performance.now();
-    if (nowMs - extendedAtMs < EXTEND_INTERVAL_MS) return;
-    extendedAtMs = nowMs;
-    for (const { command } of redis.commandQueue.toArray()) {
-      if (command instanceof Command) command.extendTimeout(redis.options.commandTimeout!);
+function failWhenSilent(redis: Redis, timeoutMs: number): void {
+  let timer: NodeJS.Timeout | undefined;
+  /** The bytes received by the previous check, or `undefined` if no command was waiting then. */
+  let previousBytes: number | undefined;
+  let silentMs = 0;
+  const check = (): void => {
+    // Only the connection to a cluster node accepts commands while it is being opened.
+    const isOpening = redis.status === "connecting" && redis.options.enableOfflineQueue;
+    const bytes = isOpening || redis.commandQueue.length > 0 ? redis.stream?.bytesRead : undefined;
+    silentMs = bytes !== undefined && bytes === previousBytes ? silentMs + SILENCE_CHECK_MS : 0;
+    previousBytes = bytes;
+    if (silentMs >= timeoutMs && silentMs % timeoutMs < SILENCE_CHECK_MS) {
+      for (const { command } of redis.commandQueue.toArray())
+        command.reject(new Error("Command timed out"));
     }
+    if (silentMs >= Math.max(timeoutMs, SOCKET_TIMEOUT_MS))
+      redis.stream.destroy(new Error(`Socket timeout: no data for ${silentMs} ms`));
   };
-  redis.on("connect", () => redis.stream.on("data", extend));
+  redis.on("connecting", () => {
+    clearInterval(timer);
+    previousBytes = undefined;
+    timer = setInterval(check, SILENCE_CHECK_MS).unref();
+  });
+  redis.on("end", () => clearInterval(timer));
 }
 
 /**
@@ -193,7 +216,7 @@ function createClient(address: RedisAddress, options: RedisConnectOptions): Redi
     ...(options.name !== undefined && { connectionName: options.name }),
     connectTimeout: CONNECT_TIMEOUT_MS,
     disconnectTimeout: DISCONNECT_TIMEOUT_MS,
-    ...roleOptions(options),
+    ...(isBullmq ? RETRY_FOREVER : SEND_ONCE),
   };
   const withTls = (endpoint: RedisEndpoint): RedisEndpoint => ({
     ...endpoint,
@@ -204,8 +227,13 @@ function createClient(address: RedisAddress, options: RedisConnectOptions): Redi
       // `natMap` is the only hook that sets options for each node that the client discovers.
       ...(tls && { natMap: (node: string) => withTls(splitAddress(node)) }),
       clusterRetryStrategy: retryMs,
-      // The ready check prints a warning if the ACL denies INFO.
-      redisOptions: { ...nodeOptions, enableReadyCheck: false },
+      redisOptions: {
+        ...nodeOptions,
+        // The ready check prints a warning if the ACL denies INFO.
+        enableReadyCheck: false,
+        // Commands wait for a node's connection, so `failWhenSilent` limits the time to open it.
+        ...(!isBullmq && { connectTimeout: 0 }),
+      },
     });
   }
   const primaryOptions = {
@@ -346,28 +374,9 @@ export async function close(redis: RedisClient): Promise<void> {
   clearTimeout(timer);
 }
 
-type RoleOptions = Pick<
-  RedisOptions,
-  "commandTimeout" | "socketTimeout" | "maxRetriesPerRequest" | "enableOfflineQueue"
->;
+const RETRY_FOREVER = { maxRetriesPerRequest: null, socketTimeout: BULLMQ_SOCKET_TIMEOUT_MS };
 
-function roleOptions(options: RedisConnectOptions): RoleOptions {
-  const { role = "commands", commandTimeoutMs = COMMAND_TIMEOUT_MS } = options;
-  if (role === "bullmq") {
-    return { maxRetriesPerRequest: null, socketTimeout: BULLMQ_SOCKET_TIMEOUT_MS };
-  }
-  // A blocking read can hang forever after a reconnect, so set both a command timeout and a socket
-  // timeout.
-  const timeoutMs =
-    role === "blocking" ? (options.blockMsMax ?? BLOCK_MS_MAX) + BLOCK_GRACE_MS : commandTimeoutMs;
-  return {
-    ...sendOnce,
-    commandTimeout: timeoutMs,
-    socketTimeout: Math.max(SOCKET_TIMEOUT_MS, timeoutMs),
-  };
-}
-
-const sendOnce: RoleOptions = {
+const SEND_ONCE = {
   // Disable the offline queue, because it would grow without limit during an outage.
   enableOfflineQueue: false,
   // Reject all pending commands as soon as the connection is lost.

@@ -45,7 +45,7 @@ export const INBOX_ENTRIES_MAX_DEFAULT = 1024;
 
 /**
  * Maximum number of entries per read from a group's inbox. Their messages are handled in one turn of
- * the event loop, which must end before any command times out.
+ * the event loop, which delays the process's ticks, polls and heartbeats.
  */
 const GROUPED_READ_ENTRIES_MAX = 64;
 

@@ -23,6 +23,8 @@ export interface Shard {
 
 export interface Deployment {
   readonly url: string;
+  /** The PIDs of all servers. */
+  readonly pids: readonly number[];
   /** Returns the servers that hold `key`, in their initial roles. */
   shardOf(key: string): Shard;
   /** Applies `fault` to the primary of `key` and promotes its replica. Works once per shard. */
@@ -60,6 +62,7 @@ export async function startReplicatedPair(security: NodeSecurity = {}): Promise<
   onTestFinished(() => void proxy.close());
   return {
     url: urlOf([proxy.address() as AddressInfo], security),
+    pids: [shard.primary.pid, shard.replica.pid],
     shardOf: () => shard,
     async failover(fault) {
       signal(shard.primary, fault);
@@ -85,6 +88,7 @@ export async function startSentinel(
   await waitForReply(() => command("REPLICAS"), /master-link-status\W+ok/);
   return {
     url: `${urlOf([sentinel], security)}?sentinel=${PRIMARY_NAME}`,
+    pids: [shard.primary.pid, shard.replica.pid, sentinel.pid],
     shardOf: () => shard,
     async failover(fault) {
       // A client subscribes to `+switch-master` in the background after it has connected.
@@ -111,6 +115,7 @@ export async function startCluster(security: NodeSecurity = {}): Promise<Cluster
   const primaries = shards.map(({ primary }) => primary);
   return {
     url: `${urlOf(primaries, security)}?cluster`,
+    pids: shards.flatMap(({ primary, replica }) => [primary.pid, replica.pid]),
     shards,
     shardOf,
     async failover(fault, key) {

@@ -1,5 +1,7 @@
+import { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
-import type { Cluster } from "ioredis";
+import { promisify } from "node:util";
+import { Cluster, Command } from "ioredis";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 import { retryFor } from "../../../lib/platform/deadline.ts";
@@ -8,6 +10,8 @@ import { close, connect, whenReady } from "../../../robots/redis/connect.ts";
 import { execEach } from "../../../robots/redis/pipeline.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { type ClusterDeployment, startCluster } from "../../support/redis_topologies.ts";
+import { LONG } from "../../support/runs.ts";
+import { useVirtualTime } from "../../support/virtual_time.ts";
 
 /** Keys that cover all three shards. */
 const KEYS = ["a", "b", "c", "{a}2"];
@@ -90,3 +94,43 @@ test("rejects commands instead of queuing them while no node is reachable", asyn
   onTestFinished(() => close(redis));
   await expect(redis.get("a")).rejects.toThrow("not connected to the Redis Cluster");
 });
+
+test("rejects a redirected command while no node is reachable", async () => {
+  const redis = connect("redis://127.0.0.1:1?cluster");
+  onTestFinished(() => close(redis));
+  // Like a redirection, this bypasses the client's own check of the connection.
+  const reply = Cluster.prototype.sendCommand.call(redis, new Command("get", ["a"]));
+  await expect(reply).rejects.toThrow("not connected to the Redis Cluster");
+});
+
+test("rejects a command within 5 s if the connection to its node does not open", async () => {
+  const { url } = await startCluster();
+  useVirtualTime();
+  const redis = connect(url);
+  onTestFinished(() => redis.disconnect());
+  await whenReady(redis);
+  // A socket that never connects stands in for a firewall that drops the attempt.
+  const socket = Object.assign(new Socket(), { connecting: true });
+  const node = primaryOf(redis, "a");
+  vi.spyOn(node["connector"], "connect").mockResolvedValue(socket);
+  const reply = redis.get("a").catch(String);
+  await setImmediate();
+  await vi.advanceTimersByTimeAsync(4900);
+  expect(socket.destroyed).toBe(true);
+  expect(await reply).toMatch(/^Error: /);
+});
+
+test(
+  "sends a command although this process stalls while it connects to the node",
+  LONG,
+  async () => {
+    const { redis } = await connectToCluster();
+    // After this phase of the event loop, timers run before any socket is polled.
+    await setImmediate();
+    const reply = redis.set("a", "1");
+    // Wait until the socket exists, but keep the event loop from noticing that it has connected.
+    while (primaryOf(redis, "a").stream === undefined) await promisify(process.nextTick)();
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5500);
+    expect(await reply).toBe("OK");
+  },
+);

@@ -4,7 +4,7 @@ import { connect as connectTcp, createServer, type AddressInfo, type Socket } fr
 import { pipeline as pipeStreams } from "node:stream";
 import { createServer as createTlsServer } from "node:tls";
 import type { Redis } from "ioredis";
-import type { RedisClient } from "../../../robots/redis/client.ts";
+import { primaryOf, type RedisClient } from "../../../robots/redis/client.ts";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 
 import {
@@ -14,13 +14,14 @@ import {
   whenReady,
 } from "../../../robots/redis/connect.ts";
 import { probe } from "../../../redis_server/probe.ts";
+import { retryFor } from "../../../lib/platform/deadline.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";
 import { createSelfSignedCertificate } from "../../support/certificate.ts";
 import { BOUNDED_MS, eventually } from "../../support/eventually.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 import { slowLink } from "../../../tools/slow_link.ts";
 import { startNode } from "../../support/redis_node.ts";
-import { startReplicatedPair } from "../../support/redis_topologies.ts";
+import { startReplicatedPair, TOPOLOGIES } from "../../support/redis_topologies.ts";
 import { useVirtualTime } from "../../support/virtual_time.ts";
 
 const READY_MS = 2 * BOUNDED_MS;
@@ -123,8 +124,7 @@ describe("connect (commands role)", () => {
     expect(ms).toBeGreaterThan(150);
     expect(ms).toBeLessThan(BOUNDED_MS);
     // The resumed server may need more than 200 ms to be scheduled.
-    Object.assign(redis.options, { commandTimeout: BOUNDED_MS });
-    expect(await redis.ping()).toBe("PONG");
+    expect(await retryFor(BOUNDED_MS, () => redis.ping())).toBe("PONG");
   });
 
   it("does not time out a reply that keeps arriving, or the command behind it", async () => {
@@ -371,17 +371,40 @@ describe("recovery", () => {
   });
 
   it.each([
-    ["commands", true, 2000, 5000],
-    ["blocking", true, 3000, 5000],
-    ["bullmq", 2, undefined, 15_000],
-  ] as const)(
-    "a %s client leaves a demoted or silent server",
-    async (role, action, commandMs, socketMs) => {
-      const { options } = (await open(redisUrl(), { role })) as Redis;
-      // For ioredis, 2 means that the command is sent again after reconnecting.
-      expect(options.reconnectOnError!(new Error("READONLY replica"))).toBe(action);
-      expect(options.reconnectOnError!(new Error("WRONGTYPE"))).toBe(false);
-      expect([options.commandTimeout, options.socketTimeout]).toEqual([commandMs, socketMs]);
+    ["commands", true, undefined],
+    ["blocking", true, undefined],
+    ["bullmq", 2, 15_000],
+  ] as const)("a %s client leaves a demoted server", async (role, action, socketMs) => {
+    const { options } = (await open(redisUrl(), { role })) as Redis;
+    // For ioredis, 2 means that the command is sent again after reconnecting.
+    expect(options.reconnectOnError!(new Error("READONLY replica"))).toBe(action);
+    expect(options.reconnectOnError!(new Error("WRONGTYPE"))).toBe(false);
+    expect(options.socketTimeout).toBe(socketMs);
+  });
+
+  it.for(Object.entries(TOPOLOGIES))(
+    "with %s, fails a command and leaves a frozen server within 5 s",
+    async ([, deploy]) => {
+      const deployment = await deploy();
+      useVirtualTime();
+      const clients = [
+        await open(deployment.url),
+        await open(deployment.url, { role: "blocking" }),
+      ];
+      await Promise.all(clients.map((redis) => redis.get("key")));
+      const sockets = clients.map((redis) => primaryOf(redis, "key").stream);
+      process.kill(deployment.shardOf("key").primary.pid, "SIGSTOP");
+      const errors: string[] = [];
+      for (const redis of clients) redis.get("key").catch((error) => errors.push(error.message));
+      await vi.advanceTimersByTimeAsync(1900);
+      expect(errors).toEqual([]);
+      await vi.advanceTimersByTimeAsync(400);
+      expect(errors).toEqual(["Command timed out"]);
+      await vi.advanceTimersByTimeAsync(1000);
+      expect(errors).toEqual(["Command timed out", "Command timed out"]);
+      expect(sockets.map(({ destroyed }) => destroyed)).toEqual([false, false]);
+      await vi.advanceTimersByTimeAsync(1600);
+      expect(sockets.map(({ destroyed }) => destroyed)).toEqual([true, true]);
     },
   );
 
