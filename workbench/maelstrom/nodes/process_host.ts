@@ -5,10 +5,12 @@
  * @module
  */
 import { randomUUID } from "node:crypto";
+import { mkdtempSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { makeDirectories } from "../../../lib/platform/make_directories.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
 import type { Envelope } from "../network/envelope.ts";
 import { resolveExecutable } from "./executable.ts";
 import type {
@@ -56,8 +58,6 @@ export interface ProcessHostOptions {
   readonly logDirectory?: string;
   /** Receives each line of stderr after its control characters have been escaped. */
   readonly log?: (node: string, line: string) => void;
-  /** Working directory of the nodes. @default the system temporary directory, as in Maelstrom */
-  readonly dir?: string;
 }
 
 /**
@@ -81,10 +81,10 @@ class ProcessHost implements NodeHost {
    */
   readonly #mark = `${randomUUID()}.`;
   /**
-   * Directory that contains each node's storage directory (`HEARSAY_DISK`). Nodes create their
-   * directories on demand, and all of them are deleted when the run ends.
+   * The nodes' working directory, which is deleted when the run ends. Nodes create their storage
+   * directories (`HEARSAY_DISK`) in it on demand.
    */
-  readonly #disks = join(tmpdir(), `hearsay-disks-${randomUUID()}`);
+  readonly #directory = makePrivateDirectory();
   /**
    * Each node's storage directory. They are numbered, because a node's name need not be a valid file
    * name, and some file systems ignore case.
@@ -101,21 +101,21 @@ class ProcessHost implements NodeHost {
     this.#file = file;
     this.#options = options;
     this.#events = events;
-    this.#watchdog = new Watchdog(this.#mark);
+    this.#watchdog = new Watchdog(this.#mark, this.#directory);
   }
 
   start(node: string): void {
     if (this.#isStopped) return;
-    const { args, clock, dir = tmpdir() } = this.#options;
+    const { args, clock } = this.#options;
     void this.kill(node);
     const mark = `${this.#mark}${++this.#startCount}.`;
-    const disk = this.#diskPaths.get(node) ?? join(this.#disks, String(this.#startCount));
+    const disk = this.#diskPaths.get(node) ?? join(this.#directory, `disk-${this.#startCount}`);
     this.#diskPaths.set(node, disk);
     const child = new NodeProcess({
       node,
       file: this.#file,
       args,
-      dir,
+      dir: this.#directory,
       disk,
       mark,
       log: this.#logOf(node),
@@ -182,7 +182,7 @@ class ProcessHost implements NodeHost {
     const exited = [...this.#processes.values()].map((child) => child.kill());
     await killMarked(this.#mark);
     await Promise.all(exited);
-    await rm(this.#disks, { recursive: true, force: true, maxRetries: 3 });
+    await rm(this.#directory, { recursive: true, force: true, maxRetries: 3 });
     await this.#watchdog.stop();
     await Promise.all([...this.#logs.values()].map((log) => log.close()));
   }
@@ -217,5 +217,17 @@ class ProcessHost implements NodeHost {
       this.#logs.set(node, nodeLog);
     }
     return nodeLog;
+  }
+}
+
+/**
+ * Creates a directory that only this user can access. Maelstrom uses the shared temporary directory,
+ * where another user could plant a module for a command such as `python -m` to load.
+ */
+function makePrivateDirectory(): string {
+  try {
+    return mkdtempSync(resolve(tmpdir(), "hearsay-nodes-"));
+  } catch (error) {
+    throw new UserError(`cannot create a directory for the nodes: ${(error as Error).message}`, 2);
   }
 }

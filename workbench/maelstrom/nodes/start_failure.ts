@@ -5,21 +5,20 @@
  * @module
  */
 import { createReadStream, existsSync } from "node:fs";
-import { basename, extname, resolve } from "node:path";
+import { basename, extname, isAbsolute, resolve } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { isExecutable } from "../../../lib/platform/executable.ts";
 import type { Crash } from "./node_host.ts";
 
-/** The command of a node, and the directory in which it ran. */
+/** The command of a node. It ran in an empty directory, where relative paths name nothing. */
 export interface NodeCommand {
   readonly file: string;
   readonly args: readonly string[];
-  readonly dir: string;
 }
 
 /** Returns the reason why a node could not be started, or `undefined` if its program did run. */
 export async function findStartFailure(
-  { file, args, dir }: NodeCommand,
+  { file, args }: NodeCommand,
   { code, how, lastLines }: Crash,
 ): Promise<string | undefined> {
   const header = await readHeader(file);
@@ -29,9 +28,9 @@ export async function findStartFailure(
   if (line !== undefined) {
     if (isRefused && line.endsWith("\r"))
       return "its #! line ends with CRLF; convert the file to Unix line endings";
-    const path = resolve(dir, interpreter);
-    if (!isExecutable(path))
-      return `the interpreter "${interpreter}" in its #! line ${existsSync(path) ? "is not executable" : "does not exist"}`;
+    const exists = isAbsolute(interpreter) && existsSync(interpreter);
+    if (!exists || !isExecutable(interpreter))
+      return `the interpreter "${interpreter}" in its #! line ${exists ? "is not executable" : "does not exist"}`;
   } else if (header !== undefined) {
     if (header.length === 0) return "the file is empty";
     if (!header.includes(0))
@@ -47,12 +46,12 @@ export async function findStartFailure(
   const script = args.find(
     (arg) =>
       (extname(arg) !== "" || existsSync(arg)) &&
-      !existsSync(resolve(dir, arg)) &&
+      !(isAbsolute(arg) && existsSync(arg)) &&
       lastLines.some((text) => text.includes(basename(arg)) && NO_SUCH_FILE.test(text)),
   );
   if (script === undefined) return isRefused ? exit : undefined;
   return existsSync(script)
-    ? `nodes run in ${dir}, so pass ${resolve(script)} instead of ${script}`
+    ? `nodes run in a temporary directory, so pass ${resolve(script)} instead of ${script}`
     : `no such file: ${script}`;
 }
 

@@ -17,7 +17,7 @@ const FIND_MARKED =
  * The watchdog's shell script. It reads commands that register a process group (`+ GROUP`),
  * unregister one (`- GROUP`) or exit (`over`). On EOF, it kills the registered groups and any other
  * process that has the marker environment variable. Because processes may be forking, it repeats
- * the search until two consecutive scans find nothing.
+ * the search until two consecutive scans find nothing. Then it removes the nodes' directory.
  */
 const SCRIPT = `
 groups=
@@ -36,9 +36,10 @@ for round in 1 2 3 4 5 6 7 8 9 10; do
   found=
   for process in $(${FIND_MARKED}); do kill -KILL "$process" && found=yes; done
   if [ -n "$found" ]; then quiet=0; else quiet=$((quiet + 1)); fi
-  [ $quiet -ge 2 ] && exit 0
+  [ $quiet -ge 2 ] && break
   sleep 0.2
 done
+rm -rf "$2"
 `;
 
 export class Watchdog {
@@ -48,9 +49,10 @@ export class Watchdog {
   /**
    * @param mark The watchdog kills processes whose `HEARSAY_NODE` environment variable starts with
    *   this prefix.
+   * @param directory The nodes' working directory.
    */
-  constructor(mark: string) {
-    this.#shell = spawn("/bin/sh", ["-c", SCRIPT, "sh", mark], {
+  constructor(mark: string, directory: string) {
+    this.#shell = spawn("/bin/sh", ["-c", SCRIPT, "sh", mark, directory], {
       detached: true,
       stdio: ["pipe", "ignore", "ignore"],
     });

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { tmpdir } from "node:os";
 import { canPauseProcesses } from "../../../lib/platform/signal_process.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";
 import type { TestPlan } from "../plan.ts";
@@ -25,7 +24,6 @@ export async function testInRealTime(
   const {
     bin,
     plan: { args },
-    dir = tmpdir(),
   } = options;
   const file = resolveExecutable(bin);
   const clock = new WallClock();
@@ -36,7 +34,7 @@ export async function testInRealTime(
     // may refuse to start another process.
     const hasRun = net.all.sendCount > record.plan.nodes.length;
     const crash = record.crashes.find(({ code }) => !hasRun || typeof code === "string");
-    const reason = crash && (await findStartFailure({ file, args, dir }, crash));
+    const reason = crash && (await findStartFailure({ file, args }, crash));
     if (reason !== undefined) throw new UserError(`cannot run ${bin}: ${reason}`, 2);
     return tested;
   } finally {

@@ -4,7 +4,16 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+  readdirSync,
+  statSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
@@ -59,15 +68,15 @@ describe("processHost", () => {
     expect(node.bad[0]!.text).toBe('{ "not": "this" }');
   });
 
-  it("starts the program with the given arguments and working directory", async () => {
+  it("starts the program with the given arguments", async () => {
     const script = join(directory, "where.sh");
-    writeFileSync(script, '#!/bin/sh\necho "$PWD $*" >&2\nexit 4\n');
+    writeFileSync(script, '#!/bin/sh\necho "$*" >&2\nexit 4\n');
     chmodSync(script, 0o755);
-    const node = start("", { bin: script, args: ["a b", "--c"], dir: directory });
+    const node = start("", { bin: script, args: ["a b", "--c"] });
     await eventually(() => node.crashes.length === 1);
     expect(node.crashes[0]).toMatchObject({
       how: "exit code 4",
-      lastLines: [`${directory} a b --c`],
+      lastLines: ["a b --c"],
     });
   });
 
@@ -109,6 +118,18 @@ describe("processHost", () => {
     expect(existsSync(dirname(first!))).toBe(true);
     await node.host.stop();
     expect(existsSync(dirname(first!))).toBe(false);
+  });
+
+  it("starts nodes in an empty private directory, and removes it when the host stops", async () => {
+    const node = start("", {
+      bin: "sh",
+      args: ["-c", "echo $(pwd) $(ls -A) >&2; touch a; exit 1"],
+    });
+    await eventually(() => node.crashes.length > 0);
+    const cwd = node.crashes[0]!.lastLines[0]!;
+    expect(statSync(cwd).mode & 0o777).toBe(0o700);
+    await node.host.stop();
+    expect(existsSync(cwd)).toBe(false);
   });
 
   it("buffers messages while a node is paused and delivers them on resume", async () => {
@@ -336,13 +357,16 @@ describe("runaway programs", () => {
     async (mode, platform) => {
       const preload = `data:text/javascript,Object.defineProperty(process,"platform",{value:"${platform}"})`;
       const program = join(HOSTILE, "abandoned_bench.ts");
+      const temporary = mkdtempSync(join(directory, "tmp-"));
       const bench: ChildProcess = spawn(process.execPath, ["--import", preload, program, mode], {
         stdio: ["ignore", "pipe", "inherit"],
+        env: { ...process.env, TMPDIR: temporary },
       });
       await once(bench.stdout!, "data");
       expect(orphans().length).toBeGreaterThan(1);
       bench.kill("SIGKILL");
       await eventually(() => orphans().length === 0);
+      expect(readdirSync(temporary)).toEqual([]);
     },
   );
 });
