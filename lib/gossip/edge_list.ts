@@ -24,7 +24,8 @@ const NOT_A_LABEL = /^(--|<?->)$|,$|[{}\0]/;
  * numbers, and otherwise in the order of appearance. Directions and attributes have no effect.
  *
  * @returns The number of nodes, and each edge once, as a pair of consecutive elements.
- * @throws InvalidValueError if a line is malformed, or the graph is empty or disconnected.
+ * @throws InvalidValueError if a line is malformed, the first one may be a header, or the graph is
+ *   empty or disconnected.
  */
 export function parseEdgeList(text: string): { size: number; edges: number[] } {
   const ends = readEnds(text);
@@ -57,6 +58,13 @@ function numberIn(label: string): number {
 /** Returns the labels at both ends of each edge. */
 function readEnds(text: string): string[] {
   const lines = text.split(/\r\n?|\n/).map((line) => line.trim());
+  const firstIndex = lines.findIndex(hasData);
+  const refuseHeader = (problem: string): never => {
+    throw new InvalidValueError(`line ${firstIndex + 1}, ${quote(lines[firstIndex])}, ${problem}`);
+  };
+  // R and pandas number the rows by default, and those numbers would pass for nodes.
+  if (/^("")?,/.test(lines[firstIndex] ?? ""))
+    refuseHeader("looks like a header above numbered rows; write the file without either");
   const separator = separatorOf(lines.filter(hasData));
   const ends: string[] = [];
   let expectedColumns: number | undefined;
@@ -97,7 +105,25 @@ function readEnds(text: string): string[] {
   if (ends.length > 2 && ends.every((label, i) => NUMBERED.test(label) === i >= 2))
     return ends.slice(2);
   if (firstProblem) throw new InvalidValueError(firstProblem);
+  if (startsWithCounts(ends))
+    refuseHeader(
+      "looks like a header that counts the nodes and edges; start it with #, or move it down if it is an edge",
+    );
+  const isTitle = (label: string): boolean => !NUMBERED.test(label) && !ends.includes(label, 2);
+  if (ends.length > 2 && ends.slice(0, 2).every(isTitle))
+    refuseHeader("looks like a header, because no other line has these nodes; start it with #");
   return ends;
+}
+
+/** Returns whether the first pair could be the numbers of nodes and edges in the other pairs. */
+function startsWithCounts(ends: readonly string[]): boolean {
+  const [first = NaN, second = NaN] = ends.slice(0, 2).map(Number);
+  const lineCount = ends.length / 2 - 1;
+  // A file may list each edge in both directions, and count nodes that have no edges.
+  const areCounts = (nodes: number, edges: number): boolean =>
+    edges > 0 && [edges, 2 * edges].includes(lineCount) && nodes >= new Set(ends.slice(2)).size;
+  // Some formats count the edges first, but too many short lists start with "1 2" by chance.
+  return areCounts(first, second) || (first > 2 && areCounts(second, first));
 }
 
 function hasData(line: string): boolean {

@@ -239,7 +239,6 @@ export function parseLatencyRange(text: string): LatencyRange | undefined {
  * @throws InvalidValueError if the table is malformed. The message names the line.
  */
 export function parseLatencyMatrix(text: string, file: string): LatencyMatrix {
-  // Trimming also removes a byte order mark.
   const [header, ...rows] = text
     .split(/\r\n?|\n/)
     .map((line, index) => ({ number: index + 1, line: line.replace(/#.*/, "").trim() }))
@@ -252,6 +251,9 @@ export function parseLatencyMatrix(text: string, file: string): LatencyMatrix {
   const regions = header.cells.slice(1);
   if (regions.length === 0)
     refuse(header, 'expected a header with commas between the regions, such as "from,east,west"');
+  // In a symmetric matrix without names, the first row and column would pass for them.
+  if (header.cells.every((cell) => NUMBER.test(cell)))
+    refuse(header, 'expected a header such as "from,east,west", and a name before each row');
   if (regions.length > REGIONS_MAX)
     refuse(header, `a matrix can have at most ${REGIONS_MAX} regions, got ${regions.length}`);
   for (const [index, name] of regions.entries()) {

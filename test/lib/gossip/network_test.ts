@@ -70,7 +70,9 @@ describe("latency", () => {
     [",a,a", 'line 1: the region "a" is named twice'],
     [",a,b\na,1,2\n\nb,1", "line 4: expected 2 values after the region's name, got 1"],
     ["a,b\na,1,2\nb,1,2", "line 2: expected 1 value after the region's name, got 2"],
-    ["1,2\n3,4", 'line 2: the header in line 1 does not name the region "3"'],
+    [",a\nb,4", 'line 2: the header in line 1 does not name the region "b"'],
+    ["0,140,150\n140,0,10\n150,10,0", 'line 1: expected a header such as "from,east,west"'],
+    ["# ms\n0.5,9,9\n9,0.5,9\n9,9,0.5", "line 2: expected a header such as"],
     [",a,b\na,1,2\na,1,2", 'line 3: the region "a" has a second row'],
     [",a,b\na,1,2", 'line 1: the region "b" has no row'],
     ...["", "-1", "5ms", "NaN", "0x10", "60001"].map((cell) => [

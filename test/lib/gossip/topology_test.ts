@@ -125,6 +125,15 @@ test.each([
   ["0 1 0 1\n1 0 1 0\n0 1 0 1\n1 0 1 0\n", "it is an adjacency matrix"],
   ["0.0,1.0,1.0\n1.0,0.0,1.0\n1.0,1.0,0.0\n", "it is an adjacency matrix"],
   ["1 2 3\n2 3\n", "line 2 has 2 columns, but the lines before it have 3"],
+  ["# a line\n4 3\n0 1\n1 2\n2 3\n", 'line 2, "4 3", looks like a header that counts'],
+  ["4,3\n1,2\n2,3\n3,4\n", "looks like a header that counts"],
+  ["3 4\n0 1\n1 2\n2 3\n", "looks like a header that counts"],
+  ["5 3\n0 1\n1 2\n2 3\n", "looks like a header that counts"],
+  ["3 2\n0 1\n1 0\n1 2\n2 1\n", "looks like a header that counts"],
+  ["source,target\na,b\nb,c\n", 'line 1, "source,target", looks like a header, because'],
+  ['"from","to"\n"1","2"\n"2","3"\n', "looks like a header, because"],
+  ['"","from","to"\n"1","a","b"\n"2","a","c"\n', "looks like a header above numbered rows"],
+  [",source,target\n0,0,1\n1,1,2\n", "looks like a header above numbered rows"],
   ["1 2\n2 3\n8 9\n", 'disconnected: node "1" has no path to 2 of the 5 nodes, such as "8"'],
 ])("rejects the edge list %j", (text, problem) => {
   expect(() => parseEdgeList(text)).toThrow(problem);
