@@ -8,6 +8,7 @@ import { readFileSync } from "node:fs";
 import { type ModerationVerdict, Moderator } from "./core/moderation/moderator.ts";
 import { readWords } from "./core/moderation/words.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
+import { decodeText } from "../../lib/platform/read_input.ts";
 
 /**
  * How often to check whether the word list file has changed. Polling is cheap and works regardless
@@ -54,7 +55,7 @@ export class WordList implements Disposable {
   /** Reloads the file and returns whether it changed. */
   #reload(): boolean {
     try {
-      const text = readFileSync(this.#path, "utf8");
+      const text = decodeText(readFileSync(this.#path));
       if (text === this.#text) return false;
       this.#moderator = new Moderator(readWords(text));
       this.#text = text;

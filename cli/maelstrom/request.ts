@@ -26,6 +26,7 @@ import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { readPlan } from "../../coordinator/settings/faults.ts";
 import { readReplay } from "../shared/read_replay.ts";
 import type { SeedFlags } from "../shared/seed_flags.ts";
+import { decodeText } from "../../lib/platform/read_input.ts";
 
 export interface TestFlags
   extends
@@ -146,7 +147,7 @@ function collectNodeNames({
 
 function readNames(file: string): string[] {
   try {
-    return readFileSync(file, "utf8")
+    return decodeText(readFileSync(file))
       .split("\n")
       .map((line) => line.trim())
       .filter((line) => line !== "");

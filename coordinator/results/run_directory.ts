@@ -14,6 +14,7 @@ import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 import { resultDirectory } from "../../robots/redis/result_directory.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { curveCsv, type RunObservation } from "../../lib/gossip/observation.ts";
+import { decodeText } from "../../lib/platform/read_input.ts";
 
 /** File options for the event log, because the evidence of an invariant violation quotes the secret. */
 const OWNER_ONLY = { mode: 0o600 };
@@ -206,7 +207,7 @@ export async function newestRun(dir: string): Promise<RecordedRun | undefined> {
  */
 export async function readRunRecord(directory: string): Promise<RecordedRun | undefined> {
   try {
-    const content = await readFile(join(directory, "run.json"), "utf8");
+    const content = decodeText(await readFile(join(directory, "run.json")));
     const record = JSON.parse(content) as Record<string, unknown>;
     const { run, redis, redisDirectory, startedAt, result } = record;
     if (typeof run !== "string" || !isRunName(run) || typeof redis !== "string") return undefined;

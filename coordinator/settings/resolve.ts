@@ -41,7 +41,7 @@ import {
   RobotRanges,
 } from "../../lib/robot_list.ts";
 import { generateWords, SECRET_BYTES_MAX } from "../../robots/secret/split.ts";
-import { GZIP_FIRST_BYTE, readInput } from "../../lib/platform/read_input.ts";
+import { decodeText, GZIP_FIRST_BYTE, readInput, readText } from "../../lib/platform/read_input.ts";
 import { defaultCopies } from "../../robots/secret/distribute.ts";
 import {
   checkSettings,
@@ -392,7 +392,7 @@ function latencyOf(text: string): Latency {
   }
   if (statSync(text).size > MATRIX_BYTES_MAX)
     throw new InvalidValueError(`it is larger than ${formatThousands(MATRIX_BYTES_MAX)} bytes`);
-  return parseLatencyMatrix(readInput(text, "latency matrix").toString(), text);
+  return parseLatencyMatrix(readText(text, "latency matrix"), text);
 }
 
 /** Reads a text file, which may be compressed, as SNAP's downloads are. */
@@ -404,6 +404,6 @@ function readEdgeList(path: string): string {
   } catch (error) {
     throw new InvalidValueError(`decompression failed: ${(error as Error).message}`);
   }
-  if (bytes.length <= EDGE_LIST_BYTES_MAX) return bytes.toString();
+  if (bytes.length <= EDGE_LIST_BYTES_MAX) return decodeText(bytes);
   throw new InvalidValueError(`it is larger than ${formatThousands(EDGE_LIST_BYTES_MAX)} bytes`);
 }

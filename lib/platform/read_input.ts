@@ -15,7 +15,7 @@ const REASONS: Record<string, string> = {
   EISDIR: "is a directory",
   ERR_FS_FILE_TOO_LARGE: "the file is too large",
   ERR_STRING_TOO_LONG: "the file is too large",
-  ERR_ENCODING_INVALID_ENCODED_DATA: "it is not UTF-8 text",
+  ERR_ENCODING_INVALID_ENCODED_DATA: "it is not UTF-8 or UTF-16 text",
   Z_BUF_ERROR: "the gzip data is truncated",
   Z_DATA_ERROR: "the gzip data is damaged",
 };
@@ -34,13 +34,20 @@ export function readInput(path: string, description: string): Buffer {
   }
 }
 
-/** Like {@linkcode readInput}, but decodes the file, which fails if it is huge. */
+/** Like {@linkcode readInput}, but applies {@linkcode decodeText}, which fails if the file is huge. */
 export function readText(path: string, description: string): string {
   try {
-    return readFileSync(path, "utf8");
+    return decodeText(readFileSync(path));
   } catch (error) {
     throw readError(path, description, error);
   }
+}
+
+/** Decodes UTF-8 or UTF-16, which Windows PowerShell writes, and removes a byte order mark. */
+export function decodeText(bytes: Buffer): string {
+  const encoding = encodingOf(bytes);
+  if (encoding === "utf-8") return bytes.toString().replace(/^\uFEFF/, "");
+  return new TextDecoder(encoding).decode(bytes);
 }
 
 /**
@@ -54,14 +61,35 @@ export async function* streamInput(
   description: string,
   signal: AbortSignal,
 ): AsyncGenerator<string> {
-  const decoder = new TextDecoder("utf8", { fatal: true });
   try {
-    const source = addAbortSignal(signal, openInput(path));
-    for await (const bytes of decompress(source)) yield decoder.decode(bytes, { stream: true });
-    yield decoder.decode();
+    yield* decodeChunks(decompress(addAbortSignal(signal, openInput(path))));
   } catch (error) {
     throw readError(path, description, error);
   }
+}
+
+/** Number of bytes at the start of a text that determine its encoding. */
+const SIGNATURE_BYTES = 4;
+
+/** Recognizes UTF-16 by its byte order mark, or by the zero bytes of two ASCII characters. */
+function encodingOf(bytes: Buffer): string {
+  const signature = bytes.toString("hex", 0, SIGNATURE_BYTES);
+  if (/^(fffe|..00..00)/.test(signature)) return "utf-16le";
+  return /^(feff|00..00..)/.test(signature) ? "utf-16be" : "utf-8";
+}
+
+async function* decodeChunks(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined;
+  // A pipe may deliver the signature in pieces.
+  let head = Buffer.alloc(0);
+  for await (const bytes of chunks) {
+    if (decoder !== undefined) yield decoder.decode(bytes, { stream: true });
+    else if ((head = Buffer.concat([head, bytes])).length >= SIGNATURE_BYTES) {
+      decoder = new TextDecoder(encodingOf(head), { fatal: true });
+      yield decoder.decode(head, { stream: true });
+    }
+  }
+  yield decoder?.decode() ?? decodeText(head);
 }
 
 function openInput(path: string): Readable {

@@ -10,6 +10,7 @@ import { stripTypes } from "../../lib/platform/import_default.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { ProtocolSource } from "./compile.ts";
 import { describeLoadError, toFunctionBody } from "./file_syntax.ts";
+import { decodeText } from "../../lib/platform/read_input.ts";
 
 const READ_PROBLEMS: Record<string, string> = {
   ENOENT: "no such file",
@@ -25,9 +26,7 @@ const READ_PROBLEMS: Record<string, string> = {
 export function readProtocolFile(path: string): ProtocolSource {
   try {
     // Git may check out the same file with other line endings on a Windows host.
-    const text = readFileSync(path, "utf8")
-      .replace(/^\uFEFF/, "")
-      .replaceAll("\r\n", "\n");
+    const text = decodeText(readFileSync(path)).replaceAll("\r\n", "\n");
     const sha256 = createHash("sha256").update(text).digest("hex");
     const script = /\.m?js$/.test(path) ? text : stripTypes(text);
     return { name: path, sha256, code: toFunctionBody(script) };

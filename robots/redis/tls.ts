@@ -9,6 +9,7 @@ import { isIP } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 
 import { UserError } from "../../lib/platform/user_error.ts";
+import { decodeText } from "../../lib/platform/read_input.ts";
 
 /** Environment variables for the CA certificate, client certificate and client key paths (PEM). */
 const VARIABLES = {
@@ -30,7 +31,7 @@ export function tlsOptions(env: NodeJS.ProcessEnv): ConnectionOptions {
     const path = env[variable];
     if (path === undefined || path === "") continue;
     try {
-      options[option as keyof typeof VARIABLES] = readFileSync(path);
+      options[option as keyof typeof VARIABLES] = decodeText(readFileSync(path));
     } catch (error) {
       const { code = "unknown error" } = error as NodeJS.ErrnoException;
       throw new UserError(`cannot read the ${variable} file ${path}: ${code}`, 2);

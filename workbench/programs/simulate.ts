@@ -32,6 +32,7 @@ import {
 import { withRuntime } from "./runtime/mod.ts";
 import { PROGRAM_SHRINKER } from "./shrinker.ts";
 import type { SimulationTest } from "./simulation.ts";
+import { decodeText } from "../../lib/platform/read_input.ts";
 
 /** Options of {@linkcode simulate}. */
 export interface SimulationOptions {
@@ -255,8 +256,8 @@ async function reportFailure(
 
 async function readRecording(path: string): Promise<ScenarioReplay<ProgramScenario>> {
   const { parseReplay, PROGRAM_REPLAY } = await loadReplayFormat();
-  const parsed = await readFile(path, "utf8").then(
-    (text) => parseReplay(text, PROGRAM_REPLAY),
+  const parsed = await readFile(path).then(
+    (bytes) => parseReplay(decodeText(bytes), PROGRAM_REPLAY),
     (error: Error) => ({ ok: false, problem: error.message }) as const,
   );
   if (parsed.ok) return parsed.replay;
