@@ -80,8 +80,9 @@ Watch a run by name instead of the latest, with buttons that inject faults:
   hearsay watch demo --control
 
 Show a finished run by the directory in its summary (--again adds the time to
-its name), or the results of 'hearsay test':
+its name), the newest run in a directory, or the results of 'hearsay test':
   hearsay watch runs/demo
+  hearsay watch runs
   hearsay watch store
 
 Watch the mesh that a node belongs to:
@@ -137,7 +138,10 @@ async function perform(
     accept("a run", "control", "repeat", "redis", "dir");
     return showRun(target, flags);
   }
-  const recorded = target === undefined ? await newestIn(flags.dir) : await readRunRecord(target);
+  const recorded =
+    target === undefined
+      ? await newestIn(flags.dir)
+      : ((await readRunRecord(target)) ?? (await newestRun(target)));
   if (recorded === undefined) {
     accept("a directory of test results");
     return showStore(target!, flags);
@@ -152,10 +156,10 @@ async function perform(
   await keepServingUntilSignal(await serveReport(directory, flags), `Serving the report of ${run}`);
 }
 
-/** Returns whether a bare name means a run. Otherwise, it is a directory such as `store`. */
+/** Returns whether a bare name means a run. Otherwise, it is a directory such as `runs` or `store`. */
 async function namesRun(name: RunName, { dir }: Flags, command: Command): Promise<boolean> {
-  if (command.getOptionValueSource("redis") === "cli") return true;
   if ((await recordedRun(dir, name)) !== undefined) return true;
+  if (command.getOptionValueSource("redis") === "cli") return (await newestRun(name)) === undefined;
   return name !== STORE && !isDirectory(name);
 }
 

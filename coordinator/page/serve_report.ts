@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { readFile } from "node:fs/promises";
+import { lstat, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { type ListenOptions, type PageServer, servePages } from "../../ui/web/http_server.ts";
@@ -12,9 +12,13 @@ import { NOT_FOUND_PAGE } from "../../ui/web/page.ts";
 /** Starts the server. @throws UserError if the report is missing or the port is unavailable. */
 export async function serveReport(directory: string, options: ListenOptions): Promise<PageServer> {
   const path = join(directory, "report.html");
-  const page = await readFile(path).catch(() => {
-    throw new UserError(`cannot serve the report: ${path} not found`, 2);
-  });
+  const refuse = (problem: string): never => {
+    throw new UserError(`cannot serve the report: ${path} ${problem}`, 2);
+  };
+  // In someone else's results, a symbolic link could point to any file.
+  const stats = await lstat(path).catch(() => refuse("not found"));
+  if (!stats.isFile()) refuse("is not a regular file");
+  const page = await readFile(path).catch(() => refuse("is not readable"));
   return servePages(async ({ url }, response) => {
     response.writeHead(url === "/" ? 200 : 404, { "Content-Type": "text/html; charset=utf-8" });
     response.end(url === "/" ? page : NOT_FOUND_PAGE);

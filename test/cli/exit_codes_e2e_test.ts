@@ -88,7 +88,8 @@ const ROWS: readonly (readonly [code: number, line: string])[] = [
   [2, "chat log empty"],
   [2, "chat say --blocklist missing hello"],
   [2, "serve --store missing"],
-  [2, `serve --store empty --port 0 --host ${FOREIGN_IP}`],
+  [2, "serve --store empty"],
+  [2, `serve --store results --port 0 --host ${FOREIGN_IP}`],
   [2, "watch ./missing/"],
   [3, `${ECHO} --module echo.mjs --faults late.json`],
   [3, `${ECHO} --module echo.mjs --faults late.json --seeds 2`],
@@ -110,6 +111,7 @@ for (const [rows, tier] of byTier(ROWS, HUGE_ROWS))
       writeFileSync(join(cwd, name), content);
     if (line.includes("huge")) truncateSync(join(cwd, "huge"), 520 * 2 ** 20);
     mkdirSync(join(cwd, "empty"));
+    mkdirSync(join(cwd, "results/echo/19700101T000000.000Z-1"), { recursive: true });
     const { code, stdout, stderr } = await hearsayInProcess(line.split(" "), { cwd });
     expect(stderr).not.toContain("unexpected error");
     expect(code, stdout + stderr).toBe(expected);

@@ -1,5 +1,5 @@
 /** Tests the errors, colors and startup that several commands have in common. */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 
@@ -64,13 +64,39 @@ test.each([
 });
 
 test("hearsay watch store serves the test results", async () => {
-  const cwd = directoryWith({ "store/.keep": "" });
+  const cwd = directoryWith({ "store/echo/19700101T000000.000Z-1/results.json": "{}" });
   const watching = startHearsay(["watch", "store", "--bind", "0"], { cwd });
   await eventually(() => watching.stdout().includes("Serving store at "));
   expect((await fetch(/http:\S+/.exec(watching.stdout())![0])).status).toBe(200);
 });
 
+function finishedRun(run: string, startedAt: string): string {
+  return JSON.stringify({ run, startedAt, redis: "redis://a", result: {} });
+}
+
+test("hearsay watch runs serves the report of the newest run and no other file", async () => {
+  const cwd = directoryWith({
+    "runs/a/run.json": finishedRun("a", "2026-02-01"),
+    "runs/a/report.html": "newest",
+    "runs/a/secret.txt": "secret",
+    "runs/b/run.json": finishedRun("b", "2026-01-01"),
+  });
+  const watching = startHearsay(["watch", "runs", "--bind", "0"], { cwd });
+  await eventually(() => watching.stdout().includes("Serving the report of a at "));
+  const [url] = /http:\S+/.exec(watching.stdout())!;
+  expect(await (await fetch(url)).text()).toBe("newest");
+  expect((await fetch(`${url}a/secret.txt`)).status).toBe(404);
+
+  symlinkSync("../a/secret.txt", join(cwd, "runs/b/report.html"));
+  expect(await hearsayInProcess(["watch", "runs/b", "--bind", "0"], { cwd })).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("report.html is not a regular file"),
+  });
+});
+
 test.each([
+  ["watch .", "no results found in .;"],
+  ["serve --store results", "no results found in results;"],
   ["watch store --control", "cannot use --control: the target is a directory of test results"],
   ["watch results --runs-dir x", "cannot use --runs-dir: the target is a directory"],
   ["watch results/ --redis redis://a", "cannot use --redis"],

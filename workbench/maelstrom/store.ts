@@ -7,11 +7,11 @@
  */
 import { createWriteStream, type WriteStream } from "node:fs";
 import {
+  lstat,
   mkdir,
   readdir,
   readFile,
   rename,
-  stat,
   symlink,
   unlink,
   writeFile,
@@ -90,6 +90,11 @@ export function fileName(text: string): string {
   return text.replaceAll(/[^A-Za-z0-9_.-]/g, "_").replace(/^\.+/, "_") || "_";
 }
 
+/** Returns whether a directory has the name of a stored run, which starts with a timestamp. */
+export function isRunDirectory(name: string): boolean {
+  return /^\d{8}T\d{6}\.\d{3}Z-/.test(name);
+}
+
 /**
  * Lists all runs, newest first, ignoring unrelated entries.
  *
@@ -102,10 +107,12 @@ export async function listRuns(dir: string): Promise<RunSummary[]> {
   const found: { workload: string; name: string }[] = [];
   for (const workload of workloads) {
     if (!workload.isDirectory()) continue;
-    const entries = await readdir(join(dir, workload.name), { withFileTypes: true });
+    // A directory that is not a workload's, such as lost+found, may be unreadable.
+    const entries = await readdir(join(dir, workload.name), { withFileTypes: true }).catch(
+      () => [],
+    );
     for (const entry of entries) {
-      // Run directories start with a timestamp. Ignore any others.
-      if (entry.isDirectory() && /^\d{8}T\d{6}\.\d{3}Z-/.test(entry.name)) {
+      if (entry.isDirectory() && isRunDirectory(entry.name)) {
         found.push({ workload: workload.name, name: entry.name });
       }
     }
@@ -142,7 +149,9 @@ async function summaryOf(
 /** Reads a JSON object. Returns `{}` on failure, since the run may still be in progress. */
 async function readObject(path: string): Promise<Record<string, unknown>> {
   try {
-    if ((await stat(path)).size > RESULTS_BYTES_MAX) return {};
+    // In someone else's results, a symbolic link could point to any file.
+    const stats = await lstat(path);
+    if (!stats.isFile() || stats.size > RESULTS_BYTES_MAX) return {};
     return objectOf(parseJson(await readFile(path, "utf8")));
   } catch {
     return {};

@@ -1,6 +1,6 @@
 /** Tests that `hearsay serve` serves only the files in the results directory. */
 import { spawn } from "node:child_process";
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -21,8 +21,7 @@ interface ServedStore {
  * Starts a server for a results directory that contains one run. Also creates a file outside that
  * directory, which must not be accessible.
  */
-async function serveFixture(): Promise<ServedStore> {
-  const directory = tempDirectory();
+async function serveFixture(directory = tempDirectory()): Promise<ServedStore> {
   const dir = join(directory, "store");
   writeFileSync(join(directory, "secret.txt"), "secret");
   const run = await openStore(dir, { workload: "echo", seed: "7" }, new Date(0));
@@ -123,6 +122,21 @@ describe("serveStore", () => {
     for (const path of ["/link", "/out/secret.txt", "/out/", "/beside/"]) {
       expect((await rawRequest(url, path)).status).toBe(404);
     }
+  });
+
+  test("serves nothing outside a run's directory, even if the store is below one", async () => {
+    const parent = join(tempDirectory(), RUN);
+    mkdirSync(parent, { recursive: true });
+    const { url, dir, run } = await serveFixture(parent);
+    for (const name of ["key.json", "echo/key.json"])
+      writeFileSync(join(dir, name), '{"seed":"canary"}');
+    rmSync(join(run.path, "plan.json"));
+    symlinkSync("../../key.json", join(run.path, "plan.json"));
+    symlinkSync("..", join(dir, `${RUN}0`));
+    const linked = [`${RUN}/plan.json`, `${RUN}0/key.json`];
+    for (const path of ["/key.json", "/echo/", "/echo/key.json", ...linked])
+      expect((await rawRequest(url, path)).status, path).toBe(404);
+    expect((await rawRequest(url, "/")).text).not.toContain("canary");
   });
 
   test("serves node logs as sandboxed plain text regardless of extension", async () => {

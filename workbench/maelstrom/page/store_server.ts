@@ -1,19 +1,19 @@
 /**
- * Read-only HTTP server for the directory of stored test results. It never serves files outside
- * that directory.
+ * Read-only HTTP server for the directory of stored test results. It serves only files that are
+ * inside the directory of a run.
  *
  * @module
  */
 import { constants } from "node:fs";
 import { open, readdir, realpath } from "node:fs/promises";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { extname, join, sep } from "node:path";
+import { extname, join, relative, sep } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { UserError } from "../../../lib/platform/user_error.ts";
 import { type ListenOptions, type PageServer, servePages } from "../../../ui/web/http_server.ts";
 import { hash } from "../../../ui/web/page.ts";
 import { errorPage, directoryPage, runsPage, STYLE, VERDICTS, verdictName } from "./store_pages.ts";
-import { listRuns, type RunSummary } from "../store.ts";
+import { isRunDirectory, listRuns, type RunSummary } from "../store.ts";
 import { formatMetric, METRICS_CONTENT_TYPE, samplesBy } from "../../../lib/platform/prometheus.ts";
 
 /**
@@ -43,7 +43,7 @@ const FILE_POLICY = `${BASE_POLICY}; form-action 'none'; sandbox`;
 /**
  * Serves the test results stored in `dir` over HTTP.
  *
- * @throws UserError if the directory does not exist or the address cannot be bound.
+ * @throws UserError if the directory does not exist or has no results, or if the address cannot be bound.
  */
 export async function serveStore(dir: string, options: ListenOptions): Promise<PageServer> {
   const root = await realpath(dir).catch(() => {
@@ -52,6 +52,12 @@ export async function serveStore(dir: string, options: ListenOptions): Promise<P
       2,
     );
   });
+  if ((await listRuns(root)).length === 0) {
+    throw new UserError(
+      `no results found in ${dir}; specify a directory such as runs or store, which 'hearsay run' and 'hearsay test' create`,
+      2,
+    );
+  }
   return servePages((request, response) => handleRequest(root, request, response), options);
 }
 
@@ -111,7 +117,7 @@ function parseTarget(address: string): { path: string[]; query: URLSearchParams 
 
 /**
  * Responds with a file or a directory listing. Returns `false` if the path is not a regular file or
- * directory, or if it resolves to a location outside the store.
+ * directory, or if it resolves to a location outside the store's runs.
  */
 async function sendFile(
   root: string,
@@ -121,6 +127,9 @@ async function sendFile(
 ): Promise<boolean> {
   const real = await realpath(join(root, ...path)).catch(() => undefined);
   if (real === undefined || !real.startsWith(root + sep)) return false;
+  // The user may have named a directory that holds more than test results, such as a project.
+  const [, run = ""] = relative(root, real).split(sep);
+  if (!isRunDirectory(run)) return false;
   // O_NOFOLLOW guards against a symlink swapped in after the check. O_NONBLOCK avoids hanging on a
   // FIFO.
   const flags = constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) | (constants.O_NONBLOCK ?? 0);
