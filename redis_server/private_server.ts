@@ -9,7 +9,7 @@ import { existsSync, lstatSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { isExecutable } from "../lib/platform/executable.ts";
@@ -21,6 +21,7 @@ import { spawnGuarded, type GuardedProcess } from "./guard.ts";
 import { probe } from "./probe.ts";
 import type { RedisInfo } from "./server_info.ts";
 import { formatDuration } from "../lib/format.ts";
+import { parseRedisUrl, redactRedisUrl } from "../robots/redis/url.ts";
 
 export interface PrivateServerOptions {
   /** Port to listen on. @default an ephemeral port */
@@ -72,6 +73,7 @@ const DIRECTORY_PREFIX = "hearsay-redis-";
 const IS_WINDOWS = process.platform === "win32";
 const CLI_FILE = IS_WINDOWS ? "redis-cli.cmd" : "redis-cli";
 const PASSWORD_FILE = "password";
+const URL_FILE = "url";
 
 /**
  * Starts `program` and waits until it accepts commands.
@@ -94,13 +96,20 @@ export async function startPrivateServer(
 }
 
 /**
- * Reads the password of a running private server. Returns `undefined` if the server has exited or
- * belongs to another user.
+ * Reads the password of the private server at `url`. Returns `undefined` if `directory` is not that
+ * server's, or if the server has exited or belongs to another user.
+ *
+ * Both arguments may come from someone else's run.json. The address and the password are in one file,
+ * so that not even a symbolic link can pair the password with another address.
  */
-export async function readPrivatePassword(directory: string): Promise<string | undefined> {
-  // The path comes from run.json, which must not be able to name an unrelated file.
+export async function readPrivatePassword(
+  directory: string,
+  url: string,
+): Promise<string | undefined> {
   if (!basename(directory).startsWith(DIRECTORY_PREFIX)) return undefined;
-  return readFile(join(directory, PASSWORD_FILE), "utf8").catch(() => undefined);
+  const ownUrl = await readFile(join(directory, URL_FILE), "utf8").catch(() => "");
+  if (ownUrl === "" || redactRedisUrl(ownUrl) !== url) return undefined;
+  return parseRedisUrl(ownUrl).credentials.password;
 }
 
 class PortInUseError extends Error {}
@@ -118,6 +127,7 @@ async function startOnce(
   try {
     // The password is stored in files, because every user can read a process's arguments.
     await writeFile(join(directory, PASSWORD_FILE), password ?? "", { mode: 0o600 });
+    await writeFile(join(directory, URL_FILE), url, { mode: 0o600 });
     const script = cliScript(directory, program, port);
     if (script !== undefined) await writeFile(join(directory, CLI_FILE), script, { mode: 0o700 });
     const config = passwordConfig(password);
@@ -173,7 +183,8 @@ function cliScript(
 /** Returns the command, if any, that starts redis-cli for the server that owns `directory`. */
 export function cliCommandIn(directory: string): string | undefined {
   const path = join(directory, CLI_FILE);
-  if (!existsSync(path)) return undefined;
+  // Someone else's run.json could name a script that came with it.
+  if (!existsSync(path) || resolve(directory, "..") !== resolve(tmpdir())) return undefined;
   // Once a server has exited, another user can put a script at the path that its run recorded.
   const uid = lstatSync(directory, { throwIfNoEntry: false })?.uid;
   if (uid !== (process.geteuid?.() ?? uid)) return undefined;

@@ -239,7 +239,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
     startupDisplay.note(`retrying: ${reason}`),
   );
   const redis = await retry.untilDone(() =>
-    outlastOutage(() => findRedisWith(flags.redis, note, allowDownload), { onWait: note }),
+    outlastOutage(() => findRedisWith(flags.redis, note, { allowDownload }), { onWait: note }),
   );
   if (redis === undefined) return;
   try {

@@ -6,7 +6,12 @@
  */
 import { randomBytes } from "node:crypto";
 import { cacheDirectory } from "../../lib/platform/paths.ts";
-import { type FoundRedis, findRedis, LOCAL_URL } from "../../redis_server/find.ts";
+import {
+  type FindOptions,
+  type FoundRedis,
+  findRedis,
+  LOCAL_URL,
+} from "../../redis_server/find.ts";
 import { cliCommandIn, readPrivatePassword } from "../../redis_server/private_server.ts";
 import { redactRedisUrl, withPassword } from "../../robots/redis/url.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
@@ -14,6 +19,7 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import { waitForDisk } from "../../robots/redis/result_directory.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { type RecordedRun, recordedRun } from "../../coordinator/results/run_directory.ts";
+import { RedisRejectedError } from "../../robots/redis/errors.ts";
 
 /** Error for a run name that names no run. It is the only usage error that waiting can resolve. */
 export class RunNotFoundError extends UserError {
@@ -24,6 +30,9 @@ export class RunNotFoundError extends UserError {
  * Finds the Redis server of an existing run. Uses the configured URL if there is one, and otherwise
  * the URL recorded in the run's results directory. Supplies the password of a private server.
  *
+ * The directory may be someone else's, so HEARSAY_REDIS_PASSWORD goes only to the configured or the
+ * default server.
+ *
  * @throws UserError if Redis is unreachable.
  */
 export async function redisOfRun(
@@ -33,13 +42,22 @@ export async function redisOfRun(
   const configuredUrl = options.redis ?? process.env["REDIS_URL"];
   const recorded = await recordedRunUnlessStalled(options.dir, run);
   const url = configuredUrl ?? recorded?.redis ?? LOCAL_URL;
-  const directory = redactRedisUrl(url) === recorded?.redis ? recorded.redisDirectory : undefined;
-  const password = directory === undefined ? undefined : await readPrivatePassword(directory);
+  const directory = recorded?.redisDirectory;
+  const password = directory && (await readPrivatePassword(directory, redactRedisUrl(url)));
+  const { HEARSAY_REDIS_PASSWORD: ownPassword, ...otherVariables } = process.env;
+  const isTrusted = configuredUrl !== undefined || url === LOCAL_URL;
   try {
-    const found = await findRedisWith(withPassword(url, password), () => {});
-    if (directory === undefined) return found;
+    const env = isTrusted ? process.env : otherVariables;
+    const found = await findRedisWith(withPassword(url, password), () => {}, { env });
+    if (!directory || !password) return found;
     return { ...found, access: { directory, cliCommand: cliCommandIn(directory) } };
   } catch (error) {
+    if (!isTrusted && ownPassword && error instanceof RedisRejectedError) {
+      throw new UserError(
+        `cannot use Redis at ${redactRedisUrl(url)}: HEARSAY_REDIS_PASSWORD is not sent to a server that only run.json names; if you trust it, pass its URL with --redis`,
+        2,
+      );
+    }
     if (configuredUrl === undefined && recorded === undefined) {
       throw new RunNotFoundError(
         `run ${run} not found in ${options.dir}, and the local Redis server could not be checked (${(error as Error).message}); pass --runs-dir or --redis to look elsewhere`,
@@ -76,7 +94,7 @@ async function recordedRunUnlessStalled(
 export function findRedisWith(
   url: string | undefined,
   log: (line: string) => void,
-  allowDownload = false,
+  options: Partial<Pick<FindOptions, "env" | "allowDownload">> = {},
 ): Promise<FoundRedis> {
   const privatePassword = randomBytes(24).toString("hex");
   return findRedis({
@@ -84,8 +102,9 @@ export function findRedisWith(
     env: process.env,
     cacheDir: cacheDirectory(),
     log,
-    allowDownload,
+    allowDownload: false,
     privatePassword,
+    ...options,
   });
 }
 
