@@ -35,6 +35,11 @@ export interface FindOptions {
   readonly log: (line: string) => void;
   /** URL at which to look for a running local server. @default "redis://127.0.0.1:6379" */
   readonly localUrl?: string;
+  /**
+   * Whether Redis will hold a secret of the user's. If so, a running local server is not tried,
+   * because any user of this machine may have started it. @default false
+   */
+  readonly hasOwnSecret?: boolean;
   /** Whether a package, container image or source release may be downloaded. @default true */
   readonly allowDownload?: boolean;
   /** Whether to try a container last, because the caller needs an executable. @default false */
@@ -91,7 +96,7 @@ export async function findRedis(options: FindOptions): Promise<FoundRedis> {
 
   const tried: string[] = [];
   try {
-    return await local(localUrl, env);
+    return await local(localUrl, options);
   } catch (error) {
     tried.push(`127.0.0.1:6379: ${(error as Error).message}`);
   }
@@ -192,7 +197,9 @@ class ProgressReporter {
   }
 }
 
-async function local(url: string, env: NodeJS.ProcessEnv): Promise<FoundRedis> {
+async function local(url: string, { env, hasOwnSecret }: FindOptions): Promise<FoundRedis> {
+  if (hasOwnSecret)
+    throw new Error("skipped because your secret goes only to a server that you name");
   if (env["HEARSAY_REDIS_PRIVATE"] === "1")
     throw new Error("skipped because HEARSAY_REDIS_PRIVATE=1 is set");
   return external(url, env);

@@ -18,7 +18,7 @@ import type { RunDisplay } from "../../coordinator/terminal/run_view.ts";
 import { createDisplay } from "../../coordinator/terminal/display.ts";
 import { robotsInPlan } from "../../lib/faults/plan.ts";
 import { describeFaults } from "../../lib/faults/describe.ts";
-import { findUnknownRobot } from "../../coordinator/settings/resolve.ts";
+import { findUnknownRobot, hasOwnSecret } from "../../coordinator/settings/resolve.ts";
 import { ROBOTS_MAX, pickSettings, type SettingValues } from "../../robots/settings.ts";
 import { discoverRobots, discoverHosts } from "./discover.ts";
 import { healthBindOption, serveHealth } from "./health.ts";
@@ -232,6 +232,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
     () => session?.metrics ?? upMetric(false),
   );
   const allowDownload = flags.downloadRedis === true || RUNS_FROM_SOURCE;
+  const findOptions = { allowDownload, hasOwnSecret: hasOwnSecret(given) };
   const note = (line: string): void => startupDisplay.note(line);
   // With --again, retry until Redis is ready. Docker Compose uses this flag, and it starts Redis at
   // the same time as this command.
@@ -239,7 +240,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
     startupDisplay.note(`retrying: ${reason}`),
   );
   const redis = await retry.untilDone(() =>
-    outlastOutage(() => findRedisWith(flags.redis, note, { allowDownload }), { onWait: note }),
+    outlastOutage(() => findRedisWith(flags.redis, note, findOptions), { onWait: note }),
   );
   if (redis === undefined) return;
   try {
@@ -284,6 +285,8 @@ async function perform(flags: Flags, command: Command): Promise<void> {
           );
         if (redis.access?.cliCommand)
           display.note(`inspect Redis with: ${redis.access.cliCommand}`);
+        if (redis.private && options.hosted < robots)
+          display.note("other machines cannot reach a private Redis; for them, pass --redis");
         for (const warning of redis.warnings) display.note(`warning: ${warning}`);
         warnOnFrequentKills(options);
       },

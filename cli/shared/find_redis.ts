@@ -72,6 +72,17 @@ export async function redisOfRun(
   }
 }
 
+/** Returns whether the user named no server, and the run now has a private one other than `found`. */
+export async function hasMovedToPrivateServer(
+  run: RunName,
+  options: { redis?: string | undefined; dir: string },
+  found: FoundRedis,
+): Promise<boolean> {
+  if ((options.redis ?? process.env["REDIS_URL"]) !== undefined) return false;
+  const recorded = await recordedRunUnlessStalled(options.dir, run);
+  return recorded?.redisDirectory !== undefined && recorded.redis !== redactRedisUrl(found.url);
+}
+
 /** Directories with a read that hangs. Each further read would block another of Node's I/O threads. */
 const stalledDirectories = new Set<string>();
 
@@ -94,7 +105,7 @@ async function recordedRunUnlessStalled(
 export function findRedisWith(
   url: string | undefined,
   log: (line: string) => void,
-  options: Partial<Pick<FindOptions, "env" | "allowDownload">> = {},
+  options: Partial<Pick<FindOptions, "env" | "allowDownload" | "hasOwnSecret">> = {},
 ): Promise<FoundRedis> {
   const privatePassword = randomBytes(24).toString("hex");
   return findRedis({

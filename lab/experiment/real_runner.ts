@@ -31,13 +31,14 @@ import { type ExperimentRow, failedRow, rowOf, TARGET_READINGS } from "./rows.ts
 import type { ExperimentRunner } from "./runner.ts";
 import { planRun } from "../../coordinator/settings/plan.ts";
 import { hostname } from "node:os";
+import { hasOwnSecret } from "../../coordinator/settings/resolve.ts";
 
 export interface RealRunnerOptions extends RealPlacement {
   readonly coverage: number;
   /** The directory for the results of the runs. */
   readonly dir: string;
-  /** Finds or starts a Redis server. */
-  readonly findRedis: () => Promise<FoundRedis>;
+  /** Finds or starts a Redis server, given whether it will hold a secret of the user's. */
+  readonly findRedis: (hasOwnSecret: boolean) => Promise<FoundRedis>;
   readonly onNotice: (line: string) => void;
 }
 
@@ -59,6 +60,7 @@ export class RealRunner implements ExperimentRunner {
   readonly #inputs = new Map<Combination, unknown>();
   #redis: FoundRedis | undefined;
   #run: Run | undefined;
+  #hasOwnSecret = false;
   #isStopped = false;
 
   constructor(options: RealRunnerOptions) {
@@ -81,6 +83,7 @@ export class RealRunner implements ExperimentRunner {
         "cannot use --hosted without --run: the other hosts need a name to join",
         2,
       );
+    this.#hasOwnSecret = combinations.some(({ settings }) => hasOwnSecret(settings));
     const redis = await this.#findRedis();
     if (needsHosts && redis.private)
       throw new UserError("cannot use --hosted with a private Redis: pass the hosts' --redis", 2);
@@ -113,7 +116,7 @@ export class RealRunner implements ExperimentRunner {
   }
 
   async #findRedis(): Promise<FoundRedis> {
-    return (this.#redis ??= await this.#options.findRedis());
+    return (this.#redis ??= await this.#options.findRedis(this.#hasOwnSecret));
   }
 
   async #tryRun(combination: Combination, seed: number): Promise<ExperimentRow> {

@@ -9,7 +9,8 @@ import { probe } from "../../redis_server/probe.ts";
 import { BLOCK_CLAIMS } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { hearsay, startHearsay, tempDirectory } from "../support/hearsay.ts";
-import { redisBinary } from "../support/redis.ts";
+import { redisBinary, redisUrl } from "../support/redis.ts";
+import { hearsayInProcess } from "../cli/in_process.ts";
 
 test("the private Redis requires a password that only the owner's commands have", async (context) => {
   if (cliOf(redisBinary()) === undefined) context.skip("requires redis-cli");
@@ -45,4 +46,29 @@ test("the private Redis requires a password that only the owner's commands have"
     expect(statSync(file).mode & 0o077, file).toBe(0);
     expect(readFileSync(file, "utf8"), file).not.toContain(password);
   }
+});
+
+test("a run with the user's secret ignores the local server, and a waiting host follows it", async () => {
+  // Tests cannot use port 6379, so connections to it are redirected to the shared server.
+  const redirect = `import { Socket } from "node:net";
+    const { connect } = Socket.prototype;
+    Socket.prototype.connect = function (...args) {
+      const [options] = args.flat();
+      if (options.port === 6379) options.port = ${new URL(redisUrl()).port};
+      return connect.apply(this, args);
+    };`;
+  const NODE_OPTIONS = `--import data:text/javascript,${encodeURIComponent(redirect)}`;
+  const options = { cwd: tempDirectory(), env: { NODE_OPTIONS, HEARSAY_REDIS_PRIVATE: "0" } };
+  const host = startHearsay(["host", "own-secret", "--wait", "1m"], options);
+  await eventually(() => /not found in .* at redis:..127.0.0.1:6379/.test(host.stderr()));
+  const args = "run --run own-secret --secret word --robots 1 --hosted 0 --quiet-period 0 --json";
+  const run = startHearsay(args.split(" "), options);
+  await eventually(() => run.stderr().includes("other machines cannot reach a private Redis"));
+  expect((await run.finished).code).toBe(0);
+
+  const env = { HEARSAY_SECRET: "word" };
+  expect(await hearsayInProcess(["host", "demo", "--coordinate"], { env })).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("with your own secret: pass --redis"),
+  });
 });

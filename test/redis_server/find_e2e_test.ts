@@ -130,6 +130,16 @@ describe("findRedis with a running local server", () => {
     expect(found.url).not.toBe(url);
   });
 
+  it("sends the user's own secret to a running server only if the user names it", async () => {
+    const url = redisUrl();
+    const options = {
+      env: { PATH: await directoryWithServer("redis-server") },
+      hasOwnSecret: true,
+    };
+    expect((await find({ ...options, localUrl: url })).private).toBe(true);
+    expect((await find({ ...options, url })).url).toBe(url);
+  });
+
   it("starts a private server when the local one requires a password", async () => {
     const { port } = await startRedis({ password: "hunter2" });
     const env = { PATH: await directoryWithServer("redis-server") };
