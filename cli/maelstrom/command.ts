@@ -120,7 +120,10 @@ export function testCommand(): Command {
     .option("--store <directory>", "directory of the test results", "store")
     .option("--no-store", "do not save results")
     .option("--no-shrink", "do not reduce a failure to a minimal case")
-    .option("--replay <file>", "replay a failure from its saved case.json")
+    .option(
+      "--replay <file>",
+      "replay a failure from its case.json; this runs the module that it names",
+    )
     .option("--log-stderr", "print the nodes' stderr")
     .option("--log-net-send", "log every sent message")
     .option("--log-net-recv", "log every received message")

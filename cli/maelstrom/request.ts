@@ -24,7 +24,7 @@ import {
 } from "../../workbench/maelstrom/plan.ts";
 import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { readPlan } from "../../coordinator/settings/faults.ts";
-import { readReplay } from "../shared/read_replay.ts";
+import { announceReplayedCode, readReplay } from "../shared/read_replay.ts";
 import type { SeedFlags } from "../shared/seed_flags.ts";
 import { decodeText } from "../../lib/platform/read_input.ts";
 
@@ -214,6 +214,9 @@ export async function readTestReplay(
     throw new UserError(`cannot replay ${file}: the run in ${run} saved no failure${hint}`, 2);
   }
   const replay = readReplay(file, TEST_REPLAY);
+  if (module !== undefined) return { ...replay, module };
   // Resolve the `latest` symlink first, since the module path is relative to the real directory.
-  return { ...replay, module: module ?? resolve(dirname(await realpath(file)), replay.module) };
+  const recorded = resolve(dirname(await realpath(file)), replay.module);
+  announceReplayedCode(file, recorded);
+  return { ...replay, module: recorded };
 }

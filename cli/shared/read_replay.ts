@@ -3,9 +3,12 @@
  *
  * @module
  */
+import { existsSync, realpathSync } from "node:fs";
+import { dirname, relative, resolve, sep } from "node:path";
 import { parseReplay, type ReplayFormat } from "../../lib/simulation/replay_file.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { readText } from "../../lib/platform/read_input.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 /**
  * Reads a replay file.
@@ -16,4 +19,35 @@ export function readReplay<T>(path: string, format: ReplayFormat<T>): T {
   const parsed = parseReplay(readText(path, "replay file"), format);
   if (parsed.ok) return parsed.replay;
   throw new UserError(`cannot use the replay file ${path}: ${parsed.problem}`, 2);
+}
+
+/**
+ * Tells the user which file a replay is about to run. Call it before loading that file. A missing
+ * file is left for the loader to report.
+ *
+ * @throws UserError (exit code 2) if the file, or the target of a link, is hidden or not named like
+ *   code. Otherwise, code could arrive with a bug report under a name such as output.log.
+ */
+export function announceReplayedCode(replayPath: string, codePath: string): void {
+  // The loaders remove `..` before they follow links, unlike the operating system.
+  if (!existsSync(resolve(codePath))) return;
+  const target = realpathSync(resolve(codePath));
+  const directories = [dirname(replayPath), realpathSync(dirname(replayPath)), process.cwd()];
+  for (const path of [codePath, target]) {
+    if (CODE_EXTENSION.test(path) && directories.some((from) => !isHidden(path, from))) continue;
+    throw new UserError(
+      `cannot replay ${replayPath}: it would run ${path}, which is not a visible JavaScript or TypeScript file`,
+      2,
+    );
+  }
+  printNotice(`this replay runs the code in ${codePath}`);
+}
+
+const CODE_EXTENSION = /\.[cm]?[jt]sx?$/;
+
+/** Returns whether the way from a directory to a file includes a name that starts with a dot. */
+function isHidden(path: string, from: string): boolean {
+  return relative(from, path)
+    .split(sep)
+    .some((name) => name.startsWith(".") && name !== "..");
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { dirname, isAbsolute, join } from "node:path";
+import { dirname, isAbsolute, join, normalize } from "node:path";
 import { PROTOCOL_ERROR } from "../../lib/simulation/exceptions.ts";
 import { loadSimulator } from "../../lab/sweep/load_simulator.ts";
 import { SimThread, type SimThreadOptions, WorkerExitError } from "../../lab/sweep/sim_thread.ts";
@@ -21,6 +21,7 @@ import {
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
 import { ProtocolError } from "../../robots/protocols/runner.ts";
 import type { SimFlags } from "./request.ts";
+import { announceReplayedCode } from "../shared/read_replay.ts";
 
 /**
  * Returns a function that simulates on this thread, as traces and reports require. This thread could
@@ -63,15 +64,16 @@ export async function prepareLocalRun(
 /**
  * Loads the current version of the protocol that a replay file names.
  *
- * @throws UserError (exit code 2) if it is missing or invalid, or rejects the recorded parameters.
+ * @throws UserError (exit code 2) if it is missing, disguised or invalid, or rejects the recorded parameters.
  */
 export function loadRecordedProtocol(
   scenario: RobotScenario,
   replayPath: string,
 ): { scenario: RobotScenario; protocolSource?: ProtocolSource | undefined } {
   const { name, parameters, sha256 } = scenario.protocol;
-  const path = isAbsolute(name) ? name : join(dirname(replayPath), name);
+  const path = isAbsolute(name) ? normalize(name) : join(dirname(replayPath), name);
   const isBuiltIn = sha256 === undefined && Object.hasOwn(BUILT_IN_PROTOCOLS, name);
+  if (!isBuiltIn) announceReplayedCode(replayPath, path);
   const protocolSource = isBuiltIn ? undefined : readProtocolFile(path);
   const label = protocolSource?.name ?? name;
   try {

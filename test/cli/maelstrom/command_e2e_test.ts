@@ -153,7 +153,7 @@ describe("hearsay test --module", () => {
     expect(rows.length).toBeLessThan(24);
     const again = await hearsay(["test", "--replay", "store/latest/case.json"], { cwd });
     expect(again.code).toBe(1);
-    expect(again.stderr).toBe("");
+    expect(again.stderr).toMatch(/^hearsay: this replay runs the code in \S+\n$/);
     expect(again.stdout).toMatch(/^INVALID {2}broadcast/);
   });
 

@@ -92,15 +92,16 @@ describe("anti-entropy", () => {
     });
   });
 
-  test.each(["anti-entropy.ts", "anti-entropy"])(
-    "does not replace a file called %s",
-    async (name) => {
-      writeProtocol(FLOOD);
-      renameSync("mine.js", name);
-      await run(`--protocol ./${name} --robots 2 --loss 1 --no-shrink --out a.json`);
-      expect((await run("--replay a.json")).stdout).toMatch(/"flood"[^]*trace matches/);
-    },
-  );
+  test.each([
+    ["anti-entropy.ts", /"flood"[^]*trace matches/],
+    ["anti-entropy", /not a visible JavaScript/],
+  ])("does not replace a file called %s", async (name, expected) => {
+    writeProtocol(FLOOD);
+    renameSync("mine.js", name);
+    await run(`--protocol ./${name} --robots 2 --loss 1 --no-shrink --out a.json`);
+    const { stdout, stderr } = await run("--replay a.json");
+    expect(stdout + stderr).toMatch(expected);
+  });
 });
 
 describe("a broken promise of convergence", () => {
@@ -122,7 +123,10 @@ describe("a broken promise of convergence", () => {
 
     process.chdir("runs");
     const replay = await run("--replay sim-1.json");
-    expect(replay).toMatchObject({ code: 1, stderr: "" });
+    expect(replay).toMatchObject({
+      code: 1,
+      stderr: "hearsay: this replay runs the code in ../mine.js\n",
+    });
     expect(replay.stdout).toMatch(/"flood" r\d-1-1 from r\d to r\d is dropped[^]*trace matches/);
     expect(replay.stdout.split("\n").length).toBeLessThan(16);
 
@@ -151,7 +155,10 @@ describe("a broken promise of convergence", () => {
       network: { latency: { minMs: 20, maxMs: 30 }, mbitPerSec: 1 },
     });
     const replay = await run("--replay a.json");
-    expect(replay).toMatchObject({ code: 1, stderr: "" });
+    expect(replay).toMatchObject({
+      code: 1,
+      stderr: "hearsay: this replay runs the code in mine.js\n",
+    });
     expect(replay.stdout).toMatch(/publishes word 0[^]*trace matches/);
     editProtocol("repeats: false", "repeats: true");
     expect((await run("--replay a.json")).code).toBe(0);
