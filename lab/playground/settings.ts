@@ -236,7 +236,10 @@ export function toFragment(settings: Settings): string {
 
 /** Parses a URL fragment. Missing, invalid and unused values fall back to the defaults. */
 export function parseFragment(fragment: string): Settings {
-  const params = new URLSearchParams(fragment);
+  const pairs = [...new URLSearchParams(fragment)];
+  const params = new URLSearchParams(
+    pairs.map(([name, value]): [string, string] => [toPlainText(name), toPlainText(value)]),
+  );
   const number = (name: Numbers): number => {
     const [min, max] = LIMITS[name];
     const value = Number(params.get(name) ?? DEFAULT_SETTINGS[name]);
@@ -270,6 +273,11 @@ export function parseFragment(fragment: string): Settings {
   };
   const unused = Object.entries(DEFAULT_SETTINGS).filter(([name]) => !hasEffect(name, settings));
   return { ...settings, ...Object.fromEntries(unused) };
+}
+
+/** Replaces shell syntax. Values appear in commands to paste, and no quoting is safe in every shell. */
+function toPlainText(text: string): string {
+  return text.trim().replaceAll(/[^\p{L}\p{N}_.,:/=+-]/gu, "_");
 }
 
 function parseFault(name: string, value: string, robots: number): ManualFault | undefined {

@@ -46,9 +46,20 @@ export function quotePrintable(text: string): string {
 
 /** Serializes `value` as JSON that is safe to print. Unlike {@linkcode quotePrintable}, it parses. */
 export function printableJson(value: unknown): string {
-  return stringifyJson(value).replaceAll(UNPRINTABLE, (character) =>
-    character.replaceAll(/./gs, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`),
-  );
+  return stringifyJson(value).replaceAll(UNPRINTABLE, escapeInJson);
+}
+
+/**
+ * Serializes `value` as JSON for a command to paste. No quoting is safe in all of sh, fish, cmd.exe
+ * and PowerShell, so the characters that they could act on are written as JSON escapes.
+ */
+export function jsonArgument(value: unknown): string {
+  return printableJson(value).replaceAll(/"((?:[^"\\]|\\.)*)"/g, (_, content: string) => {
+    const safe = content.replaceAll(/\\["\\]|[^\p{L}\p{N}_.,:/=+* \\-]/gu, (match) =>
+      escapeInJson(match.replace(/^\\/, "")),
+    );
+    return `"${safe}"`;
+  });
 }
 
 /** Quotes a shell argument if necessary. */
@@ -57,7 +68,8 @@ export function shellQuote(text: string): string {
   // cmd.exe has no single quotes. A browser, which also runs this module, has no `process`.
   if (globalThis.process?.platform === "win32")
     return `"${text.replaceAll(/\\+(?="|$)/g, "$&$&").replaceAll('"', '""')}"`;
-  return `'${text.replaceAll("'", `'\\''`)}'`;
+  // Within single quotes, fish treats a backslash before a quote or another backslash as an escape.
+  return `'${text.replaceAll(/'|\\(?=['\\]|$)/g, "'\\$&'")}'`;
 }
 
 /** Appends quoted arguments to the start of a command, such as `npx hearsay sim`. */
@@ -103,4 +115,11 @@ export function hexdump(bytes: Uint8Array, bytesMax: number): string[] {
 
 function escapeCharacter(character: string): string {
   return `\\u{${character.codePointAt(0)!.toString(16)}}`;
+}
+
+function escapeInJson(text: string): string {
+  return text.replaceAll(
+    /[^]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
 }

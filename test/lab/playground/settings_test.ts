@@ -31,6 +31,18 @@ describe("URL fragment", () => {
     },
   );
 
+  it.each(["\\';touch marker;#", "x&calc&", "a\u0015b\n", "%PATH%", "\u2019$(calc)", "1 --out x"])(
+    "keeps the shell syntax in %j out of the commands",
+    (seed) => {
+      const link = { seed, protocol: "rumor", "protocol.k": "3\n", "protocol.own": seed };
+      const settings = parseFragment(new URLSearchParams(link).toString());
+      expect(settings.parameters).toEqual({ k: "3", own: settings.seed });
+      expect(settings.seed).toMatch(/^[\w-]+$/);
+      const { commands } = planOf({ ...settings, parameters: {} });
+      expect(commands.simulated).toContain(` --seed ${settings.seed} `);
+    },
+  );
+
   it("parseFragment() returns valid settings for any URL fragment, and sim plans the same scenario", () => {
     const name = fc.constantFrom(...Object.keys(DEFAULT_SETTINGS), "cut", "kill");
     const value = fc.oneof(

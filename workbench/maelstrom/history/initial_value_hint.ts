@@ -3,8 +3,7 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../lib/json.ts";
-import { shellQuote } from "../../../ui/terminal/printable.ts";
+import { jsonArgument, shellQuote } from "../../../ui/terminal/printable.ts";
 import type { Json, Operation } from "../../checkers/history.ts";
 import { canonical, same } from "../../checkers/json_values.ts";
 import {
@@ -51,7 +50,7 @@ export function withInitialValueHint(
     value = candidate;
   }
   if (value === undefined) return result;
-  const option = `--initial-value ${shellQuote(stringifyJson(value))} (initialValue in checkHistory)`;
+  const option = `--initial-value ${shellQuote(jsonArgument(value))} (initialValue in checkHistory)`;
   const explanation = `${failure.explanation} If registers start at ${clipJson(value)}, pass ${option}.`;
   return { ...result, failure: { ...failure, explanation } };
 }

@@ -3,9 +3,8 @@
  *
  * @module
  */
-import { stringifyJson } from "../../../lib/json.ts";
 import { ownCommand } from "../../../lib/platform/own_command.ts";
-import { shellQuote } from "../../../ui/terminal/printable.ts";
+import { jsonArgument, shellQuote } from "../../../ui/terminal/printable.ts";
 import { DEFAULT_PLAN, type TestPlan } from "../plan.ts";
 
 /** A flag, its value and its default. */
@@ -28,7 +27,7 @@ export function commandOf(plan: TestPlan, program = "--bin PROGRAM"): string {
     ["--latency", latency.meanMs, DEFAULT_PLAN.latency.meanMs],
     ["--latency-dist", latency.distribution, DEFAULT_PLAN.latency.distribution],
     ["--delivery", plan.delivery, DEFAULT_PLAN.delivery],
-    ["--faults", stringifyJson(plan.faults), stringifyJson(DEFAULT_PLAN.faults)],
+    ["--faults", jsonArgument(plan.faults), jsonArgument(DEFAULT_PLAN.faults)],
     ["--nemesis", nemesis.faults.join(","), ""],
     ["--nemesis-interval", nemesis.intervalMs / 1000, DEFAULT_PLAN.nemesis.intervalMs / 1000],
     ["--topology", plan.topology, DEFAULT_PLAN.topology],

@@ -7,12 +7,24 @@ import { shellQuote } from "../../../../ui/terminal/printable.ts";
 import { DEFAULT_PLAN } from "../../../../workbench/maelstrom/plan.ts";
 
 test("quoted arguments round-trip through a shell", () => {
-  const words = ["/a b/node.ts", "it's", '"$HOME" `x`', "", "./plain.ts", "*", "~", "~/a"];
+  const words = [
+    "/a b/node.ts",
+    "it's",
+    '"$HOME" `x`',
+    "",
+    "./plain.ts",
+    "*",
+    "~",
+    "~/a",
+    "\\\\';\\",
+  ];
   const output = execFileSync("sh", ["-c", `printf '%s\\n' ${words.map(shellQuote).join(" ")}`], {
     encoding: "utf8",
   });
   expect(output.split("\n").slice(0, -1)).toEqual(words);
   expect(shellQuote("./plain.ts")).toBe("./plain.ts");
+  // Within quotes, fish would take the backslash for an escape of the closing quote.
+  expect(shellQuote("\\';")).toBe(String.raw`''\\''\'';'`);
   // Only zsh expands this one.
   expect(shellQuote("=node")).toBe("'=node'");
 });
@@ -31,4 +43,11 @@ test("starts the command as the user started hearsay", () => {
 test("includes --delivery only when it differs from the default", () => {
   expect(commandOf({ ...DEFAULT_PLAN, delivery: "maelstrom" })).toContain(" --delivery maelstrom ");
   expect(commandOf(DEFAULT_PLAN)).not.toContain("--delivery");
+});
+
+test("writes the shell syntax in a fault plan as JSON escapes", () => {
+  const faults = { seed: "\\\"'$(a)`b`&c|%d%!\u2019\u201d", rules: [] };
+  const [, json = ""] = /--faults '(.*?)'/.exec(commandOf({ ...DEFAULT_PLAN, faults }))!;
+  expect(json).toMatch(/^\{"seed":"(\w|\\u)+","rules":\[\]\}$/);
+  expect(JSON.parse(json)).toEqual(faults);
 });
