@@ -79,6 +79,18 @@ export function stringifyJson(value: unknown, indent?: number): string {
     : text;
 }
 
+/**
+ * Removes the control characters from the strings in JSON text, so that a file from someone else
+ * cannot control the terminal or forge a line of output. Line breaks and tabs become a space, and
+ * the others U+FFFD.
+ */
+export function replaceControls(json: string): string {
+  return json.replaceAll(
+    /(\\\\)|((?:\\[nrt])+)|\\[bf]|\\u00(?:[0189]\p{AHex}|7[fF])|[\u007f-\u009f]/gu,
+    (_, backslash?: string, spaces?: string) => backslash ?? (spaces ? " " : "\uFFFD"),
+  );
+}
+
 /** Returns whether `value` is a non-null, non-array object. */
 export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);

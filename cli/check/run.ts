@@ -9,7 +9,7 @@ import { stat } from "node:fs/promises";
 import { text } from "node:stream/consumers";
 import { getHeapStatistics } from "node:v8";
 import { writeReplay } from "../../lib/simulation/replay_file.ts";
-import { printable } from "../../ui/terminal/printable.ts";
+import { printable, printableJson } from "../../ui/terminal/printable.ts";
 import type { Html } from "../../ui/web/html.ts";
 import { InvalidHistoryError, type Verdict, worst } from "../../workbench/checkers/history.ts";
 import { type Model, validateModel } from "../../workbench/checkers/linearizability/user_model.ts";
@@ -29,7 +29,7 @@ import {
   renderReport,
 } from "../../workbench/maelstrom/history/report.ts";
 import { formatVerdict } from "../../workbench/maelstrom/report/anomaly_text.ts";
-import { type Json, stringifyJson } from "../../lib/json.ts";
+import type { Json } from "../../lib/json.ts";
 import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 import { importDefault } from "../../lib/platform/import_default.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -92,7 +92,7 @@ export async function checkFiles(
   const totals = formatTotals(flags, summaries);
   const { model, compat = false } = flags;
   const output = { valid, ...options, model, compat, files: summaries };
-  if (json) process.stdout.write(`${stringifyJson(output)}\n`);
+  if (json) process.stdout.write(`${printableJson(output)}\n`);
   else printText(`${totals}\n`);
   if (report !== undefined) {
     // Failures come first, so that the page opens with them.

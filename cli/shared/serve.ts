@@ -7,6 +7,7 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import type { ListenOptions, PageServer } from "../../ui/web/http_server.ts";
 import { onSignals } from "./signals.ts";
 import { type Address, bindAddress, integerInRange, LOOPBACK, PORT_MAX } from "./values.ts";
+import { printable } from "../../ui/terminal/printable.ts";
 
 const PAGE_PORT_DEFAULT = 8080;
 
@@ -52,7 +53,7 @@ export const allowedHostsOption = (): Option =>
 export async function keepServingUntilSignal(server: PageServer, label: string): Promise<void> {
   const interrupted = Promise.withResolvers<void>();
   const removeHandlers = onSignals(() => interrupted.resolve());
-  process.stdout.write(`${label} at ${server.url} until Ctrl-C\n`);
+  process.stdout.write(`${printable(label)} at ${server.url} until Ctrl-C\n`);
   await interrupted.promise;
   await server.close();
   removeHandlers();

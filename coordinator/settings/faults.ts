@@ -15,6 +15,7 @@ import {
   type SettingName,
   type NamesWith,
 } from "../../robots/settings.ts";
+import { replaceControls } from "../../lib/json.ts";
 
 /** The settings that become rules for all messages, such as `loss`. */
 export type MessageFaultSettings = Pick<SettingValues, NamesWith<{ partOf: "message faults" }>>;
@@ -96,7 +97,7 @@ export function readPlan(path: string, parse?: PlanParser): FaultPlan {
   const text = isPlan ? path : readText(path, "fault plan");
   let content: unknown;
   try {
-    content = JSON.parse(text);
+    content = JSON.parse(replaceControls(text));
   } catch (error) {
     const reason = `invalid JSON: ${(error as SyntaxError).message}`;
     throw new UserError(`cannot use the fault plan ${path}: ${reason}`, 2);

@@ -37,6 +37,7 @@ import type { SettingValues } from "../../robots/settings.ts";
 import type { RobotSeries } from "../simulator/series.ts";
 import { COST_NAMES } from "../../lib/gossip/measurements.ts";
 import type { UploadCounts } from "../../lib/gossip/network.ts";
+import { replaceControls } from "../../lib/json.ts";
 
 /** The result of one run. */
 export interface ExperimentRow {
@@ -290,7 +291,7 @@ export class RowJournal {
     for (const { text, ...span } of lines) {
       if (!text.endsWith("\n")) appendFileSync(path, "\n");
       try {
-        const { id, ...row } = JSON.parse(text) as ExperimentRow & { id: string };
+        const { id, ...row } = JSON.parse(replaceControls(text)) as ExperimentRow & { id: string };
         if (row.status !== "failed") this.#remember(id, row, span);
       } catch {
         // The line was cut short by a crash or a full disk, so its run is repeated.
@@ -333,7 +334,7 @@ export class RowJournal {
     const text = readSpan(this.#path, span).toString();
     if (!text.startsWith(`{"id":"${id}"`))
       throw new UserError(`cannot read ${this.#path}: another program has changed it`);
-    return (JSON.parse(text) as ExperimentRow).curve!;
+    return (JSON.parse(replaceControls(text)) as ExperimentRow).curve!;
   }
 
   /** @throws UserError if the journal cannot be written. */

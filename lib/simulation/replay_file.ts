@@ -8,7 +8,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { z } from "zod";
 import { quote } from "../format.ts";
-import { isObject, parseJson, stringifyJson } from "../json.ts";
+import { isObject, parseJson, replaceControls, stringifyJson } from "../json.ts";
 import { tryParsePlan } from "../faults/parse_plan.ts";
 import { PROGRAM_RULE_KINDS, RULE_KINDS, type RuleKind } from "../faults/plan.ts";
 import { UserError } from "../platform/user_error.ts";
@@ -77,7 +77,7 @@ export type ParsedReplay<T> =
 export function parseReplay<T>(text: string, { kind, schema }: ReplayFormat<T>): ParsedReplay<T> {
   let content: unknown;
   try {
-    content = parseJson(text);
+    content = parseJson(replaceControls(text));
   } catch (error) {
     return { ok: false, problem: `invalid JSON: ${(error as SyntaxError).message}` };
   }
