@@ -49,11 +49,7 @@ import {
   formatProtocol,
   hasWinner,
 } from "../../robots/protocols/choice.ts";
-import {
-  hasDemonstrationFaults,
-  planRun,
-  type LaunchOptions,
-} from "../../coordinator/settings/plan.ts";
+import { planRun, type LaunchOptions } from "../../coordinator/settings/plan.ts";
 import { addSettingOptions } from "../shared/setting_options.ts";
 import { variableOf } from "../variables.ts";
 import { resolve } from "node:path";
@@ -155,8 +151,9 @@ Coordinate robots that other machines host:
 A protocol with an observer, such as push-sum, cyclon or swim, has no secret or
 winner. Its parameters set the run's length: cyclon:rounds=500:observeEvery=5.
 
-Without any fault option, a run with a winner has demonstration faults:
---loss 0.1 --duplicate 0.1 --delay 5ms. For no faults, pass --loss 0.
+Unless you choose a protocol, a topology, a network or a fault, a run with a
+winner has demonstration faults: --loss 0.1 --duplicate 0.1 --delay 5ms.
+For no faults, pass --loss 0.
 
 Ctrl-C ends a run. After SIGTERM or a crash, the robots of a run with --run and
 --hosted continue on the other machines, and the same command attaches to it.
@@ -273,11 +270,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
           );
         if (settings.robotsPerProcess !== flags.robotsPerProcess)
           display.note(describeLayout(settings));
-        announceFaults(
-          display,
-          settings,
-          hasDemonstrationFaults(given, settings) && !settings.hasKeptFaults,
-        );
+        announceFaults(display, settings);
         isReady = true;
         if (options.keepResults)
           display.note(
@@ -320,8 +313,9 @@ async function discoverMachines({
   };
 }
 
-function announceFaults(display: RunDisplay, options: RunOptions, isDemonstration: boolean): void {
+function announceFaults(display: RunDisplay, options: RunOptions): void {
   const { faults, killEveryMs, robots } = options;
+  const isDemonstration = options.hasDemonstrationFaults && !options.hasKeptFaults;
   const list = describeFaults(faults, killEveryMs).join("; ") || "none";
   display.note(
     isDemonstration ? `demonstration faults: ${list} (--loss 0 turns them off)` : `faults: ${list}`,

@@ -36,7 +36,13 @@ const SECRET_PLACEHOLDER = "secret.txt";
 
 export interface RunReportOptions extends Pick<
   RunOptions,
-  "given" | "automatic" | "killEveryMs" | "faults" | "hasKeptFaults" | "topology"
+  | "given"
+  | "automatic"
+  | "killEveryMs"
+  | "faults"
+  | "hasDemonstrationFaults"
+  | "hasKeptFaults"
+  | "topology"
 > {
   readonly config: RunConfig;
   readonly names: readonly string[];
@@ -60,6 +66,24 @@ export class RunReport {
   /** The fault plan at time zero. The user may have changed it while the robots were waiting. */
   get faults(): FaultPlan {
     return this.#recording?.plans.first ?? this.#options.faults;
+  }
+
+  /** Whether {@linkcode faults} are the demonstration faults. */
+  get hasDemonstrationFaults(): boolean {
+    return this.#options.hasDemonstrationFaults === true && !this.#wasPlanChangedBeforeStart;
+  }
+
+  /** Whether the user changed the fault plan after time zero. */
+  get wasPlanChanged(): boolean {
+    return this.#recording?.plans.hasChanged === true;
+  }
+
+  get #wasPlanChangedBeforeStart(): boolean {
+    const { faults, hasKeptFaults = false } = this.#options;
+    return (
+      hasKeptFaults ||
+      !isDeepStrictEqual(this.faults.rules.map(describeRule), faults.rules.map(describeRule))
+    );
   }
 
   /** Sets the start time, on the same clock as the events. Only the first call has an effect. */
@@ -145,6 +169,7 @@ export class RunReport {
       simulation: simCommandOf(config, this.faults, this.#options.given),
       network: result.network,
       faults: result.faults,
+      hasDemonstrationFaults: this.hasDemonstrationFaults,
       metadata: { ...metadata, ...recording.nodeMetadata },
       words: words?.finish((id) => recording.indexOf(id)),
       blocks: [block],
@@ -165,19 +190,18 @@ export class RunReport {
 
   /** Lists the caveats to show next to the command that reproduces the run. */
   #reproductionCaveats({ copy, restarts, robots, robotsStarted }: RunResult): string[] {
-    const { given, killEveryMs, faults: initial, hasKeptFaults } = this.#options;
+    const { given, killEveryMs } = this.#options;
     const { faults } = this;
     const hasKills =
       killEveryMs !== undefined ||
       faults.rules.some(({ kind }) => familyOf(kind) === "process" && kind !== "crash-stop");
     const interventions = [
-      ...(this.#recording?.plans.hasChanged ? ["the fault plan was changed"] : []),
+      ...(this.wasPlanChanged ? ["the fault plan was changed"] : []),
       ...(restarts > 0 && !hasKills ? ["robots crashed or were killed or moved"] : []),
       ...(robotsStarted > robots ? ["more robots joined"] : []),
     ];
     return [
-      ...(hasKeptFaults ||
-      !isDeepStrictEqual(faults.rules.map(describeRule), initial.rules.map(describeRule))
+      ...(this.#wasPlanChangedBeforeStart
         ? [
             "Before gossip started, the fault plan was changed. Only the sim command below includes that change.",
           ]

@@ -46,8 +46,8 @@ export interface LaunchOptions extends Pick<
 export function planRun(given: SettingValues, launch: LaunchOptions): RunOptions {
   const { discoveredRobots, expectedHosts = 0, dir, hostName, logLevel } = launch;
   const { wordCount, ...resolved } = resolveSettings(given, "real", discoveredRobots);
-  if (hasDemonstrationFaults(given, resolved))
-    resolved.faults = plannedFaults(DEMONSTRATION_FAULTS);
+  const hasDemonstrationFaults = hasWinner(resolved) && allowsDemonstrationFaults(given);
+  if (hasDemonstrationFaults) resolved.faults = plannedFaults(DEMONSTRATION_FAULTS);
   const {
     seed = randomBytes(4).toString("hex"),
     waitForAll = false,
@@ -83,6 +83,7 @@ export function planRun(given: SettingValues, launch: LaunchOptions): RunOptions
       ? defaultTimeouts({ ...grouped, streamMs }, secret.length, buildGraph(topology, robots, seed))
       : { timeoutMs }),
     given,
+    hasDemonstrationFaults,
     automatic: automatic.filter((name) => given[name] === undefined),
     showSecret: launch.showSecret === true || !hasOwnSecret(given),
     run,
@@ -96,17 +97,12 @@ export function planRun(given: SettingValues, launch: LaunchOptions): RunOptions
 }
 
 /**
- * Checks whether a run gets the demonstration faults. Any fault setting turns them off, even
- * `--loss 0`. A run without a winner never has them, nor does one with a given network, because they
- * would distort its numbers.
+ * Checks whether the user has chosen no protocol, topology, network or fault, not even `--loss 0`.
+ * Otherwise, the user is measuring something, and faults that nobody asked for would distort it.
  */
-export function hasDemonstrationFaults(
-  given: SettingValues,
-  run: Pick<RunOptions, "protocol" | "stream">,
-): boolean {
+function allowsDemonstrationFaults(given: SettingValues): boolean {
   return (
-    hasWinner(run) &&
-    (given.latency ?? given.mbitPerSec) === undefined &&
+    (given.protocol ?? given.topology ?? given.latency ?? given.mbitPerSec) === undefined &&
     !Object.entries(given).some(([name, value]) => value !== undefined && isFaultSetting(name))
   );
 }

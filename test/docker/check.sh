@@ -89,6 +89,7 @@ basics() {
   docker image rm --force hearsay:0.1.0 2>/dev/null || true
   win "first up, including the build"
   expect_robots "10 configured.* 10 started.* 0 restarts"
+  grep -q "(demonstration faults)" "$log" || fail "the summary does not name the demonstration faults"
   [ "$(redis hget 'hearsay:{demo}:run' absent)" = "[]" ] || fail "the robots did not start together"
   copy_results
   [ "$(compose exec -T redis id -u)" -gt 0 ] || fail "redis runs as root"
@@ -256,7 +257,7 @@ robots_only() {
 }
 
 protocol() {
-  export HEARSAY_LOSS=0 HEARSAY_WORDS=1 HEARSAY_COPIES=1 HEARSAY_WAIT_FOR_ALL=1
+  export HEARSAY_WORDS=1 HEARSAY_COPIES=1 HEARSAY_WAIT_FOR_ALL=1
   HEARSAY_PROTOCOL=flood HEARSAY_TOPOLOGY=ring win "a built-in protocol on a ring" --scale robot=4
   grep -Eq "messages +5 sent" "$log" || fail "flooding did not send 2E - n + 1 messages"
 

@@ -114,6 +114,12 @@ it.each<[Partial<RunReportOptions>, Partial<RunResult>, string[]]>([
   expect(remarks).toEqual(texts.map((text) => expect.stringContaining(text)));
 });
 
+it("names the demonstration faults, unless the user has replaced them", async () => {
+  const options = { hasDemonstrationFaults: true };
+  expect(await render(options, {})).toContain(">Demonstration faults: ");
+  expect(await render({ ...options, hasKeptFaults: true }, {})).toContain(">Faults: ");
+});
+
 it("simulates the plan of time zero, and mentions the changes before and after it", async () => {
   const report = new RunReport(OPTIONS);
   const plan = { rules: [{ kind: "loss", rate: 1 }] };

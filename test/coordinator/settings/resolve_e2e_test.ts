@@ -100,8 +100,16 @@ test.each([
 });
 
 for (const [rows, tier] of byTier<[string, Record<string, string>, string[]]>(
-  [["--loss 0", {}, []]],
   [
+    ["--loss 0", {}, []],
+    ["--protocol rumor", {}, []],
+  ],
+  [
+    ["--protocol anti-entropy", {}, []],
+    ["--topology complete", {}, []],
+    ["--latency 1ms", {}, []],
+    ["--words 5", { HEARSAY_PROTOCOL: "flood" }, []],
+    ["--words 5", { HEARSAY_TOPOLOGY: "complete" }, []],
     ['--faults {"rules":[]}', {}, []],
     ["--kill-every 10s", {}, ["kill a robot every 10 s"]],
     ["--words 5", { HEARSAY_TRUNCATE: "0.2" }, ["truncate 20% of messages"]],
@@ -124,13 +132,13 @@ test("a report's sim command has the run's faults and shares, but not its secret
   const secret = "xyzzy b c d e f g h i j k l";
   const args = ["run", "--robots", "3", "--secret", secret, "--seed", "5", "--json"];
   // Compose passes an empty variable for a setting that the user has left out.
-  const env = { HEARSAY_FAULTS: "" };
+  const env = { HEARSAY_FAULTS: "", HEARSAY_PROTOCOL: "", HEARSAY_TOPOLOGY: "" };
   const done = await hearsay([...args, ...onSharedRedis(run, directory)], { env });
   const { faults } = resultOf(done);
   expect(faults).toHaveLength(3);
   expect(done.stderr).toContain(`demonstration faults: ${faults.join("; ")}`);
   const page = readFileSync(join(directory, run, "report.html"), "utf8");
-  expect(page.includes(`Faults: ${faults.join("; ")}.`)).toBe(true);
+  expect(page.includes(`Demonstration faults: ${faults.join("; ")}.`)).toBe(true);
   const [, command] = /id="sim-command".*?>(.*?)</.exec(page)!;
   expect(command).not.toContain("xyzzy");
   expect(await simulate(...argumentsOf(command!))).toMatchObject({ robots: 3, words: 12, faults });

@@ -130,6 +130,15 @@ test("lists the faults that hit processes", () => {
   );
 });
 
+test("names the demonstration faults, and says if they were changed", () => {
+  expect(draw({ demonstrationFaults: "unchanged" })).toContain(
+    "   faults     234 lost · 1 duplicated · 2 delayed (demonstration faults)",
+  );
+  expect(draw({ demonstrationFaults: "changed" })).toContain(
+    "              2 delayed (demonstration faults at first)",
+  );
+});
+
 test("wraps the counts of a large run at 80 columns", () => {
   const counts = { robots: 100_000, robotsStarted: 100_000, robotsComplete: 100_000 };
   for (const line of draw({ result: { ...RESULT, ...counts } }))
