@@ -8,7 +8,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-SECTIONS=(basics verdict supervision election redis_restart robots_only protocol observed stream page host_network scale cluster two_machines workers simulation)
+SECTIONS=(basics verdict supervision election redis_restart robots_only protocol observed stream page host_network scale cluster strict_umask docker_24 two_machines workers simulation)
 # Contains every character that is special in a URL, a shell or a Compose file.
 PASSWORD=$'Zx9%41k @:/#?"\'$HOME\\'
 
@@ -228,7 +228,8 @@ redis_restart() {
 }
 
 robots_only() {
-  compose up --detach --wait redis
+  compose up --detach redis
+  eventually redis ping
   [ "$(redis set mine kept 2>&1)" = OK ] || fail "redis-cli does not work without a password"
   win "up of only the robots" --scale robot=5 robot
   expect_robots "5 configured"
@@ -354,6 +355,29 @@ cluster() {
   redis cluster info >"$log"
   grep -q cluster_size:3 "$log" || fail "the cluster does not have three primaries"
   win "second up on the same cluster" --scale robot=2
+}
+
+strict_umask() {
+  step "the image builds from a clone that was made under umask 027"
+  mkdir "$scratch/clone"
+  git ls-files -z | tar -c --null -T - | (umask 027 && tar -x --no-same-permissions -C "$scratch/clone")
+  # With their usual modes, these files let the slow npm ci come from the cache.
+  chmod a+r "$scratch"/clone/package*.json
+  docker build --tag hearsay-check "$scratch/clone" || fail "the image does not build"
+  docker run --rm --init hearsay-check sim --robots 3 || fail "the image does not run"
+  docker image rm hearsay-check
+}
+
+docker_24() {
+  export DOCKER_API_VERSION=1.43 HEARSAY_ROBOTS=2
+  step "the live service with the API of Docker 24"
+  compose run --rm -T live 2>&1 | tee "$log"
+  expect_winner
+  compose down
+  HEARSAY_REDIS_BIND=127.0.0.1 HEARSAY_REDIS_PASSWORD=$PASSWORD \
+    COMPOSE_FILE=docker-compose.yml:deploy/compose.remote.yml win "the remote override with that API"
+  compose down
+  COMPOSE_FILE=docker-compose.yml:deploy/compose.cluster.yml win "the cluster override with that API"
 }
 
 two_machines() {

@@ -78,6 +78,13 @@ describe("docker-compose.yml", () => {
     },
   );
 
+  it.each(["docker-compose.yml", "deploy/compose.cluster.yml"])(
+    "%s has no setting that Docker 24 refuses",
+    (file) => {
+      expect(readFileSync(join(ROOT, file), "utf8")).not.toContain("start_interval:");
+    },
+  );
+
   it("leaves the default timeout to the coordinator", () => {
     expect(services.robot.environment).toMatchObject({ HEARSAY_TIMEOUT: null });
   });
