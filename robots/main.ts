@@ -138,8 +138,8 @@ function dispatch(group: RobotGroup, message: ChildCommand): void {
 process.on("disconnect", () => process.exit(EXIT_FAILED));
 // The host may have died while this module was loading.
 if (!process.connected) process.exit(EXIT_FAILED);
-// Ctrl-C reaches the whole process group. Ignore it and let the host coordinate the shutdown.
-process.on("SIGINT", () => {});
+// Ctrl-C and a hangup reach the whole process group, and the host decides what they mean.
+for (const signal of ["SIGINT", "SIGHUP"]) process.on(signal, () => {});
 
 // The bundle of this program is CommonJS, which has no top-level await.
 void main().then((code) => process.exit(code));

@@ -22,10 +22,12 @@ const exit = process.exit.bind(process);
  * immediately on the second. Returns a function that removes the handlers.
  *
  * SIGHUP interrupts but does not count toward the immediate exit. Closing a terminal can send it
- * several times, along with a SIGTERM from the launcher when the parent process exits.
+ * several times, along with a SIGTERM from the launcher when the parent process exits. Under
+ * `nohup`, which bin/hearsay.mjs detects, SIGHUP has no effect.
  */
 export function onSignals(interrupt: (signal: NodeJS.Signals) => void): () => void {
-  const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+  const signals: NodeJS.Signals[] = ["SIGINT", "SIGTERM"];
+  if (process.env["HEARSAY_IGNORES_HANGUP"] !== "1") signals.push("SIGHUP");
   let isInterrupted = false;
   let firstMs: number | undefined;
   const listener = (signal: NodeJS.Signals): void => {

@@ -12,9 +12,9 @@ import { type GroupLayout, groupNames, groupSize } from "../../robots/redis/robo
 
 /**
  * Shell script that resumes the paused process if this process dies. It waits for its stdin to
- * close and then sends SIGCONT.
+ * close and then sends SIGCONT. Like this process, it must survive a hangup.
  */
-const RESUME_SCRIPT = 'read _; kill -CONT "$1"';
+const RESUME_SCRIPT = 'trap "" HUP; read _; kill -CONT "$1"';
 
 /**
  * Pauses process `pid` with SIGSTOP and returns a function that resumes it. It is also resumed if

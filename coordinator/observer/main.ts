@@ -64,4 +64,4 @@ process.on("disconnect", () => process.exit());
 // The coordinator may have died while this module was loading.
 if (!process.connected) process.exit();
 // These signals may reach the whole process group, and the coordinator decides what they mean.
-for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => {});
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => {});

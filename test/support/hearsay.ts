@@ -17,6 +17,9 @@ import { redisUrl } from "./redis.ts";
 
 const SHIM = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
+/** A launcher for Linux that runs a command under `nohup`, as the leader of its own process group. */
+export const NOHUP = ["setsid", "nohup"] as const;
+
 /** The exit code and output of a finished command. */
 export interface Finished {
   readonly code: number | null;
