@@ -25,6 +25,7 @@ import {
   ANNOUNCE_INTERVAL_MS,
   CLEANUP_TIMEOUT_MS,
   type ExperimentAnnouncement,
+  isLost,
   parseWith,
   QueueStore,
   simulatedRowSchema,
@@ -241,13 +242,13 @@ export class QueueRunner implements ExperimentRunner {
     const ids = await this.#retry(() => queue.getRanges([state], 0, FETCHED_JOBS_MAX - 1, true));
     const collected = ids.map(async (id) => {
       const job = await this.#retry(() => queue.getJob(id));
+      if (job === undefined || isLost(job)) return false;
       const text =
-        job &&
-        (state === "failed" ? job.failedReason : await store.takeRow(job, this.#stopping.signal));
+        state === "failed" ? job.failedReason : await store.takeRow(job, this.#stopping.signal);
       if (text === undefined) return false;
       // After a failover, Redis may have a job again that was already collected.
       const run = this.#pending.get(id);
-      run?.resolve(state === "failed" ? this.#failure(run, text) : this.#rowOf(run, job!, text));
+      run?.resolve(state === "failed" ? this.#failure(run, text) : this.#rowOf(run, job, text));
       this.#pending.delete(id);
       this.#queued.delete(id);
       await this.#retry(() => queue.remove(id));

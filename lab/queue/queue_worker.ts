@@ -28,6 +28,7 @@ import {
   ANNOUNCE_INTERVAL_MS,
   CLEANUP_TIMEOUT_MS,
   type ExperimentAnnouncement,
+  isLost,
   parseWith,
   QueueStore,
   runRequest,
@@ -245,6 +246,7 @@ class RunConsumer {
   /** Performs the run of a job, or returns the job to the queue. */
   async #process(job: Job, worker: Worker, store: QueueStore): Promise<unknown> {
     const { combinations, runner, capacity, logger } = this.#options;
+    if (isLost(job)) throw new UnrecoverableError("Redis has lost the job's data");
     const { combination: index, seed } = parseWith(runRequest, job.data);
     const combination = combinations[index];
     if (combination === undefined) throw new UnrecoverableError(`unknown combination ${index}`);

@@ -16,6 +16,7 @@ import { slowLink } from "../../../tools/slow_link.ts";
 import { eventually } from "../../support/eventually.ts";
 import {
   type HearsayOptions,
+  NOHUP,
   type Running,
   skewedClock,
   startHearsay,
@@ -23,8 +24,8 @@ import {
 } from "../../support/hearsay.ts";
 import { openRedis, startRedis } from "../../support/redis.ts";
 import { TOPOLOGIES } from "../../support/redis_topologies.ts";
-import { REQUIRES_POSIX } from "../../support/requirements.ts";
-import { LONG } from "../../support/runs.ts";
+import { REQUIRES_LINUX, REQUIRES_POSIX } from "../../support/requirements.ts";
+import { byTier, LONG } from "../../support/runs.ts";
 import { hearsayInProcess } from "../in_process.ts";
 import { argumentsFor, experiment, PUSH_PROTOCOL, readCsv } from "./support.ts";
 
@@ -335,6 +336,46 @@ test("repeats a job that Redis has lost, and ends with one error if Redis is ful
   await redis.config("SET", "maxmemory", 1);
   expect((await queued.finished).code).toBe(1);
   expect(queued.stderr()).toContain("cannot use Redis: out of memory");
+});
+
+for (const [states, tier] of byTier(["waiting"], ["active", "finished"]))
+  test.each(states)(
+    "repeats a job whose data Redis has evicted while it was %s",
+    { ...REQUIRES_POSIX, ...tier },
+    async (state) => {
+      const { url } = await startRedis();
+      const redis = await openRedis(url);
+      const flags = `${SCRIPTED} --seeds 2`;
+      const queued = startQueued(url, flags);
+      const prefix = await queuePrefix(redis);
+      const worker = await startHeldWorker(url);
+      if (state === "finished") {
+        queued.process.kill("SIGSTOP");
+        release(worker);
+        await eventually(async () => (await redis.zcard(`${prefix}:completed`)) > 0);
+      }
+      expect(await redis.del(`${prefix}:run-0-${state === "waiting" ? 2 : 1}`)).toBe(1);
+      if (state === "active") await expireLocks(redis);
+      if (state === "finished") queued.process.kill("SIGCONT");
+      else release(worker);
+      await expectLocalResult(queued, flags);
+      expect(queued.stderr()).toContain("Redis has lost data");
+    },
+  );
+
+test("a worker and an experiment survive a hangup under nohup", REQUIRES_LINUX, async () => {
+  const { url } = await startRedis();
+  const flags = `${SCRIPTED} --seeds 2`;
+  const cwd = directoryWith({ hold: "" });
+  const options = { cwd, launcher: NOHUP };
+  const worker = startWorker(url, "", options);
+  const queued = startHearsay(argumentsFor(`${flags} --queue --redis ${url}`), options);
+  await eventually(() => existsSync(join(cwd, "held")));
+  for (const { pid } of [worker, queued]) process.kill(-pid, "SIGHUP");
+  release(worker);
+  await Promise.race([queued.finished, worker.finished]);
+  expect(worker.process.exitCode).toBeNull();
+  await expectLocalResult({ ...queued, cwd }, flags);
 });
 
 test.each(["Cluster", "Sentinel"] as const)(
