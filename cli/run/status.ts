@@ -236,6 +236,7 @@ function stateText({ state, isPaused, startedAtMs, ending, observation }: RunSta
 function configText({
   config,
   robotsStarted,
+  robotsRemoved,
   survivors,
   robotsComplete,
   observation,
@@ -243,6 +244,7 @@ function configText({
   const { secret, protocol, topology } = config;
   const counts = [
     `${formatThousands(robotsStarted)} started`,
+    ...(robotsRemoved > 0 ? [`${formatThousands(robotsRemoved)} removed`] : []),
     ...(survivors < config.robots ? [pluralize(survivors, "survivor")] : []),
     ...(observation ? [] : [`${formatThousands(robotsComplete)} complete`]),
   ];

@@ -82,6 +82,8 @@ export interface RunStatus extends Partial<StreamResult> {
   readonly processes: readonly RobotStatus[];
   /** Number of robots that have started, according to the retained events. */
   readonly robotsStarted: number;
+  /** Number of those robots that were added during the run and have left it again. */
+  readonly robotsRemoved: number;
   /** Number of robots that do not crash for good. */
   readonly survivors: number;
   /** Number of survivors that know the whole secret, according to the retained events. */
@@ -143,6 +145,7 @@ export async function takeSnapshot({ store, description }: OpenRun): Promise<Run
     startErrors: [...replay.tally.startErrors.values()],
     processes: robots,
     robotsStarted: replay.tally.started,
+    robotsRemoved: replay.tally.removed,
     survivors: replay.tally.crashes.survivors,
     robotsComplete: replay.tally.complete,
     knownFraction: knownFraction({ tally: replay.tally, config }),

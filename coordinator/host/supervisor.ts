@@ -212,6 +212,12 @@ export class RobotSupervisor {
     void this.#report({ kind: "warning", robot: "", reason: warning });
   }
 
+  /** Tells the run's observers that a robot has left the run, so that they do not count it as down. */
+  async reportRemoval(robot: RobotId): Promise<void> {
+    const generation = this.#lastChildren.get(robot)?.generation ?? 0;
+    await this.#report({ kind: "removed", robot, generation });
+  }
+
   /**
    * Stops all robots and releases their leases.
    *

@@ -70,7 +70,7 @@ export class Liveness {
     for (const [robot, generation] of this.#presumedDead) {
       if (tally.isDown(robot)) continue;
       this.#presumedDead.delete(robot);
-      if (tally.robots.get(robot)!.generation !== generation) continue;
+      if (tally.robots.get(robot)?.generation !== generation) continue;
       events.push({ kind: "returned", robot, generation, atMs });
     }
     const deaths = deathsAmong(this.unheld, tally, isSilent);

@@ -82,6 +82,15 @@ const VIOLATIONS_KEPT_MAX = 20;
 /** Maximum number of distinct warnings to keep. Older ones are discarded. */
 const WARNINGS_KEPT_MAX = 20;
 
+/** The fields of a {@linkcode RobotTally} that end with its process. */
+const NO_PROGRESS = {
+  known: 0,
+  knownSum: 0,
+  knownWords: undefined,
+  complete: 0,
+  hindrance: undefined,
+};
+
 /** The fields of a `stuck` event that describe the obstacle. */
 export type ReportedObstacle = Pick<HearsayEvent, "cause" | "reason" | "remedy">;
 
@@ -109,7 +118,7 @@ export class RunTally {
   };
   /** Number of messages sent under each name. Anti-entropy does not name its messages. */
   readonly messagesByName = new Map<string, number>();
-  /** State of each process, keyed by the name of its robot or group. */
+  /** State of each process, keyed by the name of its robot or group. Removed ones are omitted. */
   readonly robots = new Map<string, RobotTally>();
   /** Maps each fault rule's description to the number of times the rule fired. */
   readonly fired = new Map<string, number>();
@@ -150,6 +159,8 @@ export class RunTally {
   observed: ObservedUpdate | undefined;
   /** Number of robots that have reported their progress, including those that joined later. */
   started = 0;
+  /** Number of started robots that joined later and have left the run again. */
+  removed = 0;
   /** Number of started survivors that currently know the whole secret. */
   complete = 0;
   /** Sum of the words that each survivor currently knows. */
@@ -169,6 +180,8 @@ export class RunTally {
   readonly #presumedDead = new Set<string>();
   /** The robots that are down inside a live process, by group. */
   readonly #downMembers = new Map<string, Set<string>>();
+  /** The last state of each process that has left the run. A later one may reuse its name. */
+  readonly #removedProcesses = new Map<string, RobotTally>();
   readonly #lastSeqs = new Map<string, number>();
   readonly #hostNames = new Set<string>();
   /** The host from which each process last reported progress. A failed start does not change it. */
@@ -208,9 +221,9 @@ export class RunTally {
     return this.claimants.size;
   }
 
-  /** Number of survivors, started or not, plus the robots that joined later. */
+  /** Number of survivors, started or not, plus the robots that joined later and remain. */
   get expected(): number {
-    return this.crashes.survivors + this.#joined;
+    return this.crashes.survivors + this.#joined - this.removed;
   }
 
   /** The term for one of the robots that {@linkcode expected} counts. */
@@ -230,7 +243,7 @@ export class RunTally {
   get hosts(): HostTally[] {
     const counts = new Map<string, number>();
     for (const [slot, name] of this.#lastHosts)
-      increment(counts, name, this.robots.get(slot)!.started);
+      increment(counts, name, (this.robots.get(slot) ?? this.#removedProcesses.get(slot))!.started);
     return [...this.#hostNames].sort().map((name) => ({ name, robots: counts.get(name) ?? 0 }));
   }
 
@@ -301,6 +314,7 @@ export class RunTally {
     if (event.robot === "" || this.#isDuplicate(event)) return;
     const count = event.count ?? 1;
     const slot = groupOf(this.#layout, event.robot);
+    if (this.#removedProcesses.has(slot) && !this.#rejoin(event)) return;
     const robot = this.robots.get(slot) ?? this.#addProcess(slot);
     // A member of a group has its own generation and progress, which do not apply to the group.
     const isMember = slot !== event.robot;
@@ -367,6 +381,9 @@ export class RunTally {
       case "started":
         if (!isMember && event.generation === robot.generation) robot.hindrance = undefined;
         break;
+      case "removed":
+        this.#remove(slot, robot);
+        break;
       case "died":
       case "merged":
       case "converged":
@@ -418,6 +435,30 @@ export class RunTally {
     return robot;
   }
 
+  #remove(slot: string, robot: RobotTally): void {
+    this.#addToTotals(slot, robot, -1);
+    Object.assign(robot, NO_PROGRESS);
+    this.#addToTotals(slot, robot, 1);
+    this.removed += robot.started;
+    this.#removedProcesses.set(slot, robot);
+    this.robots.delete(slot);
+    this.#deadGenerations.delete(slot);
+    this.#presumedDead.delete(slot);
+    this.#downMembers.delete(slot);
+    this.startErrors.delete(slot);
+    this.crashErrors.delete(slot);
+  }
+
+  /** Restores a removed process if the event is from a later generation, which is not a restart. */
+  #rejoin({ robot: slot, generation }: HearsayEvent): boolean {
+    const robot = this.#removedProcesses.get(slot);
+    if (robot === undefined || (generation ?? 0) <= robot.generation) return false;
+    this.removed -= robot.started;
+    this.#removedProcesses.delete(slot);
+    this.robots.set(slot, { ...robot, generation: generation!, restarts: 0, stopped: false });
+    return true;
+  }
+
   #updateProcess(robot: RobotTally, event: HearsayEvent): void {
     const generation = event.generation ?? 0;
     if (generation < robot.generation) return;
@@ -425,15 +466,7 @@ export class RunTally {
     if (generation > robot.generation) {
       // Redis can lose or repeat the host's `restarted` event, but the generation shows only once.
       if (generation > 1) this.#countRestarts(robot, 1);
-      Object.assign(robot, {
-        generation,
-        known: 0,
-        knownSum: 0,
-        knownWords: undefined,
-        complete: 0,
-        stopped: false,
-        hindrance: undefined,
-      });
+      Object.assign(robot, NO_PROGRESS, { generation, stopped: false });
     }
     if (event.kind !== "died") robot.reportedAtMs = event.atMs ?? 0;
     if (event.host) robot.host = event.host;

@@ -151,8 +151,11 @@ function describeEvent({ config, tally }: RunView, event: HearsayEvent): string 
   if (event.cause === "host-stopped")
     return `${robot} is leaving host ${event.host}, which was stopped`;
   if (kind === "died" && tally.isDown(robot)) return `${robot} is down`;
+  if (kind === "removed") return `${robot} has left the run`;
   if (countsMemberRestarts(event))
     return `${robot} restarted ${pluralize(event.count ?? 1, "more robot")}`;
-  if (kind === "restarted") return `${robot} was restarted (generation ${event.generation})`;
+  // A new robot with the name of a removed one continues its generations, but has not restarted.
+  if (kind === "restarted" && tally.processOf(robot)?.restarts !== 0)
+    return `${robot} was restarted (generation ${event.generation})`;
   return kind === "invariant-violated" ? `${robot}: ${event.reason}` : undefined;
 }

@@ -41,6 +41,7 @@ const LOGGED_KINDS: ReadonlySet<string> = new Set<EventKind>([
   "winner",
   "written",
   "died",
+  "removed",
   "crashed",
   "returned",
   "hindered",
@@ -256,6 +257,8 @@ function predicateOf(
       return `wrote ${file?.path || "the result"}`;
     case "invariant-violated":
       return "found an invariant violation";
+    case "removed":
+      return "has left the run";
     case "faulted":
       return "was hit by a fault";
     case "stuck":

@@ -38,6 +38,7 @@ has_started() { has_robots "$1" && [ "$(redis hexists 'hearsay:{demo}:run' start
 has_attached() { [ "$(redis hget 'hearsay:{demo}:run' term)" = "$1" ]; }
 attempt_id() { redis hget 'hearsay:{demo}:run' id; }
 elected() { redis get 'hearsay:demo:lease:{coordinator}' </dev/null | cut -d / -f 1; } # Prints a container ID.
+has_logged() { [[ "$(compose logs robot)" == *"$1"* ]]; }
 has_exited() { [ -z "$(compose ps --quiet robot)" ]; }
 hold() { # Makes every claim of the winner key fail, so that a run lasts until its faults are cleared.
   echo '{"rules":[{"kind":"store-outage","everyMs":100,"forMs":100}]}' >"$scratch/hold.json"
@@ -167,8 +168,12 @@ supervision() {
   [ "$(count_hosts)" = 3 ] || fail "the new robot is not in the new container"
 
   step "scaling down removes that robot"
+  eventually has_logged "r3 knows every word"
   compose up --detach --scale robot=2 robot
   eventually has_started 2
+  eventually has_logged "r3 has left the run"
+  hearsay status demo | tee "$log"
+  grep -q "100% of words known" "$log" || fail "the removed robot lowers the progress"
 }
 
 election() {

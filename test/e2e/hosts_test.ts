@@ -156,16 +156,30 @@ test("a run finishes on the remaining host after the coordinator is killed", asy
 });
 
 test("with --add-robot, a host that would stand by adds a robot until it is stopped", async () => {
-  const { store, startHost, on: robotsOn } = await startRun("--hosted", "1", "--robots", "1");
+  const {
+    run,
+    coordinator,
+    store,
+    startHost,
+    on: robotsOn,
+  } = await startRun("--hosted", "1", "--robots", "1");
   await eventually(async () => (await store.redis.exists(store.keys.winner)) === 1);
   const extra = startHost("extra", 4, {}, "--add-robot");
-  await eventually(async () => (await robotsOn("extra")).length > 0);
+  await eventually(() => coordinator.stderr().includes("r2 knows every word"));
   expect(await robotsOn("extra")).toEqual(["r2"]);
   expect((await store.roster.get(r1))?.generation).toBe(1);
   extra.process.kill("SIGTERM");
   await extra.finished;
   expect(await store.roster.slots()).toEqual([r1]);
   expect((await readRunIndex(store)).slots).toEqual(["r1", "r2"]);
+
+  const { stdout } = await hearsayInProcess(["status", run, "--redis", redisUrl()]);
+  expect(stdout).toMatch(/2 started, 1 removed, 1 complete.*100% of words known/s);
+  await store.faults.set({ rules: [] });
+  const done = await coordinator.finished;
+  expect(resultOf(done)).toMatchObject({ robotsStarted: 2, robotsRemoved: 1, down: [] });
+  expect(done.stderr).toContain("r2 has left the run");
+  expect(done.stderr).not.toContain("is down");
 });
 
 test("a stopped host with --add-robot leaves the initial robots and the winner to others", async () => {

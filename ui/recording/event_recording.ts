@@ -160,10 +160,15 @@ export class EventRecording {
     return (this.#options.layout?.robotsPerProcess ?? 1) > 1;
   }
 
-  get nodeMetadata(): Pick<RunMetadata, "nodes" | "groupSizes" | "isReported"> {
+  get nodeMetadata(): Pick<
+    RunMetadata,
+    "nodes" | "initialNodeCount" | "groupSizes" | "isReported"
+  > {
+    const { layout, names } = this.#options;
     return {
       nodes: this.names,
       isReported: true,
+      ...(layout && { initialNodeCount: names.length }),
       ...(this.isGrouped && { groupSizes: this.names.map(groupSize) }),
     };
   }
@@ -206,7 +211,8 @@ export class EventRecording {
     // A membership event describes the state of a peer, not of the node that reported the event.
     const robot = (MEMBERSHIP_EVENTS.includes(kind) && event.peers?.[0]) || node;
     const condition = CONDITIONS[kind];
-    const progress = condition === "down" ? NO_PROGRESS : this.#progressOf(event);
+    const progress =
+      condition === "down" || condition === "removed" ? NO_PROGRESS : this.#progressOf(event);
     if (condition === undefined && progress === undefined) return;
     if (kind === "started" && !this.#startTimes.has(robot))
       this.#startTimes.set(robot, event.atMs ?? 0);
@@ -358,6 +364,8 @@ export class EventRecording {
     // The death of a process can be noticed after its successor has started.
     if (generation > 0 && generation < (state.generation ?? 0)) return;
     if (generation > 0) state.generation = generation;
+    // A host reports a restart if a new robot has the name of a removed one.
+    if (state.condition === "removed" && condition === "down") return;
     // Other members of the winner's group may become quiescent after the win.
     if (state.condition !== "winner" || condition !== "done")
       state.condition = condition ?? state.condition;
@@ -392,6 +400,7 @@ const CONDITIONS: Partial<Record<HearsayEvent["kind"], Condition>> = {
   written: "winner",
   died: "down",
   restarted: "down",
+  removed: "removed",
   failed: "down",
   left: "down",
   returned: "up",

@@ -49,11 +49,12 @@ export class KnownWordsTracker {
 
   /** Returns a record if the event changes what its node is known to know. */
   apply({ kind, robot, atMs, knownWords }: HearsayEvent): KnownWordsRecord | undefined {
-    if (!knownWords && kind !== "died" && kind !== "winner") return undefined;
+    const isGone = kind === "died" || kind === "removed";
+    if (!knownWords && !isGone && kind !== "winner") return undefined;
     const node = this.#layout === undefined ? robot : groupOf(this.#layout, robot);
     const before = this.latest.get(node);
-    if (kind === "died" && robot !== node && robot !== before?.robot) return undefined;
-    if (kind !== "died" && before?.isWinner) return undefined;
+    if (isGone && robot !== node && robot !== before?.robot) return undefined;
+    if (!isGone && before?.isWinner) return undefined;
     const record: KnownWordsRecord = {
       atS: Math.max(0, (atMs ?? 0) - this.#startedAtMs) / 1000,
       node,

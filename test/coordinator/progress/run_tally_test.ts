@@ -10,6 +10,10 @@ function tallyOf(...events: HearsayEvent[]): RunTally {
   return tally;
 }
 
+function startedComplete(robot: string, generation = 1): HearsayEvent {
+  return { kind: "started", robot, generation, host: robot, known: 4, total: 4 };
+}
+
 describe("RunTally", () => {
   test("counts messages by outcome", () => {
     const kinds = [
@@ -33,6 +37,27 @@ describe("RunTally", () => {
       corrupted: 11_000_000,
       rejected: 100_000_000,
     });
+  });
+
+  test("counts a robot that has crashed as down, but not one that was removed", () => {
+    const tally = tallyOf(
+      ...["r1", "r2", "r3", "r4"].map((robot) => startedComplete(robot)),
+      { kind: "removed", robot: "r3", generation: 1 },
+      ...["r3", "r4"].map((robot) => ({ kind: "died", robot, generation: 1 }) as const),
+    );
+    expect(tally).toMatchObject({
+      started: 4,
+      removed: 1,
+      expected: 3,
+      complete: 2,
+      knownWords: 8,
+    });
+    expect([tally.down, [...tally.robots.keys()]]).toEqual([["r4"], ["r1", "r2", "r4"]]);
+    expect(tally.hosts).toContainEqual({ name: "r3", robots: 1 });
+
+    tally.apply({ kind: "restarted", robot: "r3", generation: 2 });
+    tally.apply(startedComplete("r3", 2));
+    expect(tally).toMatchObject({ started: 4, removed: 0, expected: 4, complete: 3, restarts: 0 });
   });
 
   test("counts how often each fault rule fired", () => {

@@ -152,11 +152,28 @@ describe("EventRecording: groups", () => {
       gossip: { words: 4, payload: "words" },
     });
     run.add(recording.take());
-    expect(run.robots).toMatchObject({ count: 2, population: 100 });
+    expect([run.robots.count, run.robots.populationAt(0)]).toEqual([2, 100]);
     expect(run.robots.at(0, 1)).toEqual({ condition: "winner", known: 2 });
     expect(run.robots.completeAt(1)).toBe(30);
     expect(run.robots.shareAt(1)).toBe(0.4);
   });
+});
+
+it("counts an added robot only while it is in the run, and never as down once removed", () => {
+  const recording = new EventRecording({ startedAtMs: 0, names: ["r1"], layout: { robots: 1 } });
+  const progress = { known: 4, total: 4 };
+  recording.apply({ kind: "started", robot: "r1", atMs: 0, ...progress });
+  recording.apply({ kind: "started", robot: "r2", generation: 1, atMs: 1000, ...progress });
+  recording.apply({ kind: "removed", robot: "r2", generation: 1, atMs: 2000 });
+  recording.apply({ kind: "restarted", robot: "r2", generation: 2, atMs: 3000 });
+  recording.apply({ kind: "started", robot: "r2", generation: 2, atMs: 4000, ...progress });
+  const block = recording.take();
+  const run = new RunData({ ...METADATA, ...recording.nodeMetadata, gossip: { words: 4 } });
+  run.add(block);
+  const times = [0, 1, 2, 3, 4];
+  expect(times.map((atS) => run.robots.populationAt(atS))).toEqual([1, 2, 1, 1, 2]);
+  expect(times.map((atS) => run.robots.shareAt(atS))).toEqual([1, 1, 1, 1, 1]);
+  expect(run.robots.outages).toEqual([]);
 });
 
 it("maps the sides of a partition to groups", () => {

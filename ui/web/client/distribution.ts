@@ -19,7 +19,8 @@ export function levelOpacity(level: number): number {
 export function showDistribution(run: RunData | undefined, atS: number): void {
   find("#distribution").hidden = !run?.robots.isLarge;
   if (!run?.robots.isLarge) return;
-  const { total, population } = run.robots;
+  const { total } = run.robots;
+  const population = run.robots.populationAt(atS);
   const row = (label: string, count: number, level?: number): HTMLElement => {
     const bar = element("i", "", level === undefined ? "down" : "");
     bar.style.setProperty("--share", String(count / population));

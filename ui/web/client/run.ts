@@ -15,6 +15,8 @@ export interface RunMetadata {
   /** Time of the first message, at which the charts start. @default 0 */
   readonly firstMessageS?: number;
   readonly nodes: readonly string[];
+  /** Number of nodes with which the run started. The others joined later. @default all */
+  readonly initialNodeCount?: number;
   /** Number of robots in each node. Present only if the nodes are groups of robots. */
   readonly groupSizes?: readonly number[];
   /** The permanent crashes of each node. Present only if the run has any. */
@@ -113,6 +115,7 @@ export class RunData {
       metadata.groupSizes,
       metadata.showsDistribution,
       metadata.crashes,
+      metadata.initialNodeCount,
     );
   }
 

@@ -235,12 +235,14 @@ function drawBands({ robots }: RunData, moment: AxisMoment, plot: Plot, sheet: S
   const { context, width, color } = sheet;
   context.fillStyle = color("know");
   for (let x = LEFT_MARGIN; x < width - RIGHT_MARGIN; x++) {
-    const histogram = robots.histogramAt(axisTime(x + 1, moment, width));
+    const atS = axisTime(x + 1, moment, width);
+    const histogram = robots.histogramAt(atS);
+    const population = robots.populationAt(atS);
     let below = 0;
     for (let level = histogram.length - 1; level >= 0; level--) {
-      const bottom = Math.round(heightOf(below / robots.population, plot));
+      const bottom = Math.round(heightOf(below / population, plot));
       below += histogram[level]!;
-      const top = Math.round(heightOf(below / robots.population, plot));
+      const top = Math.round(heightOf(below / population, plot));
       context.globalAlpha = levelOpacity(level);
       if (top < bottom) context.fillRect(x, top, 1, bottom - top);
     }

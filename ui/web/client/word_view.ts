@@ -91,7 +91,10 @@ export class WordView {
     const { run, word, holders, publishedS } = spread;
     const text = this.#secret.words?.[word]?.trim();
     const reached = run.metadata.nodes.filter(
-      (robot, slot) => run.robots.crashS(slot) === Infinity && spread.holdersOf(robot).length > 0,
+      (robot, slot) =>
+        run.robots.crashS(slot) === Infinity &&
+        run.robots.at(slot, run.endS).condition !== "removed" &&
+        spread.holdersOf(robot).length > 0,
     ).length;
     // A real run does not always record the words of a message.
     const isCounted = run.metadata.gossip?.stream !== undefined && !run.metadata.isReported;
@@ -99,7 +102,7 @@ export class WordView {
       ? `, with ${pluralize(spread.countMessages(), "message")} that carried it`
       : "";
     find("#tree-title").textContent =
-      `The tree of ${unitOf(run.metadata)} ${word}${text ? `, “${text}”` : ""}: ${formatThousands(reached)} of ${pluralize(run.robots.population, run.metadata.crashes ? "survivor" : "robot")}${cost}`;
+      `The tree of ${unitOf(run.metadata)} ${word}${text ? `, “${text}”` : ""}: ${formatThousands(reached)} of ${pluralize(run.robots.populationAt(run.endS), run.metadata.crashes ? "survivor" : "robot")}${cost}`;
     for (const [i, span] of [...find("#secret-words").children].entries()) {
       span.classList.toggle("selected", i === word);
     }
