@@ -89,8 +89,20 @@ test.each<[HearsayEvent, string]>([
   [{ kind: "invariant-violated", robot: "r1", reason: "other\u001b[2J word" }, "r1: other word"],
 ])("prints a line for the event %j", (event, line) => {
   const { view, lines } = setUp();
-  view.update(viewOf({ known: [1] }), [event]);
+  view.update(viewOf({ known: [1], events: [event] }), [event]);
   expect(lines()).toContain(`   0.0 s  ${line}`);
+});
+
+test("reports no restart if a new robot has the name of a removed one", () => {
+  const { view, lines } = setUp();
+  const events: HearsayEvent[] = [
+    { kind: "started", robot: "r9", generation: 1 },
+    { kind: "removed", robot: "r9", generation: 1 },
+    { kind: "restarted", robot: "r9", generation: 2 },
+  ];
+  view.update(viewOf({ known: [1], events }), events);
+  expect(lines()).toContain("   0.0 s  r9 has left the run");
+  expect(lines().join("\n")).not.toContain("restarted");
 });
 
 test("prints no line for routine events such as sent messages", () => {

@@ -43,7 +43,9 @@ describe("RunData", () => {
         const atS = queryUs / 1e6;
         expect(METADATA.nodes.map((_, robot) => run.robots.at(robot, atS))).toEqual(expected);
         const sum = expected.reduce((total, { known }) => total + known, 0);
-        expect(run.robots.shareAt(atS)).toBeCloseTo(sum / 12);
+        const population = expected.filter(({ condition }) => condition !== "removed").length;
+        expect(run.robots.populationAt(atS)).toBe(population);
+        expect(run.robots.shareAt(atS)).toBeCloseTo(sum / Math.max(1, 4 * population));
         expect(run.robots.completeAt(atS)).toBe(expected.filter(({ known }) => known === 4).length);
       }),
     );
