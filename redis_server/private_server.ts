@@ -9,7 +9,7 @@ import { existsSync, lstatSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
-import { basename, join, resolve } from "node:path";
+import { basename, join, relative } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { isExecutable } from "../lib/platform/executable.ts";
@@ -184,7 +184,7 @@ function cliScript(
 export function cliCommandIn(directory: string): string | undefined {
   const path = join(directory, CLI_FILE);
   // Someone else's run.json could name a script that came with it.
-  if (!existsSync(path) || resolve(directory, "..") !== resolve(tmpdir())) return undefined;
+  if (!existsSync(path) || relative(tmpdir(), directory) !== basename(directory)) return undefined;
   // Once a server has exited, another user can put a script at the path that its run recorded.
   const uid = lstatSync(directory, { throwIfNoEntry: false })?.uid;
   if (uid !== (process.geteuid?.() ?? uid)) return undefined;

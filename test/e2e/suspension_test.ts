@@ -27,8 +27,8 @@ for (const [name, deploy] of Object.entries(DEPLOYMENTS)) {
       const isInGate = name === "one server" && target === "one robot" && seconds === 3;
       const isFrozen = target === "one robot" && seconds === 30;
       const outcome = isFrozen ? "restarts it" : "loses no message";
-      const title = `with ${name}, a ${seconds} s pause of ${target} ${outcome}`;
-      test(title, isInGate ? {} : LONG, async () => {
+      const options = isInGate ? {} : LONG;
+      test(`with ${name}, a ${seconds} s pause of ${target} ${outcome}`, options, async () => {
         const { messages, restarts, attempts } = await runWithPause(
           await deploy(),
           target === "everything",

@@ -169,14 +169,15 @@ describe("hearsay test --module", () => {
     await hearsay(["test", ...ECHO, "--module", "node.ts"], { cwd });
     save("body.echo");
     const fixed = await replay();
-    expect(fixed).toMatchObject({ code: 0, stderr: "" });
+    const notice = expect.stringMatching(/^this replay runs the code in .*node\.ts\n$/);
+    expect(fixed).toMatchObject({ code: 0, stderr: notice });
     expect(fixed.stdout).toMatch(/^VALID [^]*\nThe saved failure \(.+\) no longer occurs\.\n$/);
     save("1");
     const changed = await replay();
     expect(changed.code).toBe(1);
     expect(changed.stdout).toMatch(/\nThe changed code does not pass the saved test either\.\n$/);
     save("0");
-    expect(await replay()).toMatchObject({ code: 1, stderr: "" });
+    expect(await replay()).toMatchObject({ code: 1, stderr: notice });
     const newest = relative(realpathSync(cwd), realpathSync(join(cwd, "store/latest/case.json")));
     await hearsay(["test", ...ECHO, "--module", correctNode("echo")], { cwd });
     expect((await replay()).stderr).toContain(`the most recent one is ${newest}\n`);

@@ -1,6 +1,5 @@
 import { Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
-import { promisify } from "node:util";
 import { Cluster, Command } from "ioredis";
 import { expect, onTestFinished, test, vi } from "vitest";
 
@@ -129,7 +128,8 @@ test(
     await setImmediate();
     const reply = redis.set("a", "1");
     // Wait until the socket exists, but keep the event loop from noticing that it has connected.
-    while (primaryOf(redis, "a").stream === undefined) await promisify(process.nextTick)();
+    while (primaryOf(redis, "a").stream === undefined)
+      await new Promise((resolve) => process.nextTick(resolve));
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5500);
     expect(await reply).toBe("OK");
   },
