@@ -109,7 +109,9 @@ function readEnds(text: string): string[] {
     refuseHeader(
       "looks like a header that counts the nodes and edges; start it with #, or move it down if it is an edge",
     );
-  const isTitle = (label: string): boolean => !NUMBERED.test(label) && !ends.includes(label, 2);
+  // By default, pandas numbers the columns, even above named nodes.
+  const isTitle = (label: string): boolean =>
+    !ends.includes(label, 2) && !(NUMBERED.test(label) && NUMBERED.test(ends[2]!));
   if (ends.length > 2 && ends.slice(0, 2).every(isTitle))
     refuseHeader("looks like a header, because no other line has these nodes; start it with #");
   return ends;
@@ -119,15 +121,20 @@ function readEnds(text: string): string[] {
 function startsWithCounts(ends: readonly string[]): boolean {
   const [first = NaN, second = NaN] = ends.slice(0, 2).map(Number);
   const lineCount = ends.length / 2 - 1;
+  const others = new Set(ends.slice(2));
+  // If the count of nodes is exact and would become one more node, the count of edges may be off.
+  if (first > 2 && first === others.size && second >= first - 1 && !others.has(ends[0]!))
+    return true;
   // A file may list each edge in both directions, and count nodes that have no edges.
   const areCounts = (nodes: number, edges: number): boolean =>
-    edges > 0 && [edges, 2 * edges].includes(lineCount) && nodes >= new Set(ends.slice(2)).size;
+    edges > 0 && [edges, 2 * edges].includes(lineCount) && nodes >= others.size;
   // Some formats count the edges first, but too many short lists start with "1 2" by chance.
   return areCounts(first, second) || (first > 2 && areCounts(second, first));
 }
 
+/** Returns `false` for a comment or an empty line, which a spreadsheet writes as commas. */
 function hasData(line: string): boolean {
-  return line !== "" && !line.startsWith("#");
+  return !/^(#|,*$)/.test(line);
 }
 
 /**
