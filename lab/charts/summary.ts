@@ -73,20 +73,16 @@ type SnakeCase<Name> = Name extends `${infer First}${infer Rest}`
   : "";
 
 /** Whether a run reached the experiment's target coverage, or else why not. A win does not count. */
-export const SECRET_STATUSES = [
-  "converged",
-  "died-out",
-  "disconnected",
-  "timed-out",
-  "failed",
-] as const;
+const SECRET_STATUSES = ["converged", "died-out", "disconnected", "timed-out", "failed"] as const;
 
 /** Unlike a failed run, one that timed out or had a violation keeps its values. */
-export const OBSERVED_STATUSES = ["measured", "timed-out", "violated", "failed"] as const;
+const OBSERVED_STATUSES = ["measured", "timed-out", "violated", "failed"] as const;
 
 const STREAM_STATUSES = ["measured", "failed"] as const;
 
-export type RowStatus = (typeof SECRET_STATUSES | typeof OBSERVED_STATUSES)[number];
+export const ROW_STATUSES = [...SECRET_STATUSES, ...OBSERVED_STATUSES];
+
+export type RowStatus = (typeof ROW_STATUSES)[number];
 
 /**
  * The part of a run that its costs cover. A protocol that promises convergence may never stop, so it

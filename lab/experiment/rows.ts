@@ -14,6 +14,7 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
+import { z } from "zod";
 import {
   describeMissingReports,
   type ObservedRound,
@@ -28,6 +29,7 @@ import {
   type ExperimentSubject,
   type MeasureName,
   measureOf,
+  ROW_STATUSES,
   type RowStatus,
 } from "../charts/summary.ts";
 import { readCodeHash } from "./code_hash.ts";
@@ -67,6 +69,41 @@ export interface ExperimentRow {
   /** The results directory of a real run. */
   readonly directory?: string | undefined;
 }
+
+const count = z.int().nonnegative();
+const values = z.record(z.string(), z.number());
+
+/** Validates the row of a simulated run that comes from another process. */
+export const simulatedRowSchema = z.strictObject({
+  status: z.enum(ROW_STATUSES),
+  survivors: count.exactOptional(),
+  values,
+  coverageMs: z.array(z.number()),
+  names: z.array(z.string()).exactOptional(),
+  missingReports: count.exactOptional(),
+  curve: z
+    .array(
+      z.strictObject({
+        round: count,
+        timeMs: z.number(),
+        robotsUp: count,
+        missingReports: count,
+        values,
+      }),
+    )
+    .exactOptional(),
+  notes: z.array(z.string()),
+  uploads: z.strictObject({ dropped: count, backlog: count, saturated: count }).optional(),
+  repeatTimeoutMs: count.exactOptional(),
+}) satisfies z.ZodType<ExperimentRow>;
+
+/** A journal may come from someone else, and its values end up in a table and in commands. */
+const journalLine = z.object({
+  ...simulatedRowSchema.shape,
+  id: z.string(),
+  overload: z.string().optional(),
+  directory: z.string().optional(),
+});
 
 /** The runs of one combination in one mode. */
 export interface RunBatch {
@@ -291,10 +328,10 @@ export class RowJournal {
     for (const { text, ...span } of lines) {
       if (!text.endsWith("\n")) appendFileSync(path, "\n");
       try {
-        const { id, ...row } = JSON.parse(replaceControls(text)) as ExperimentRow & { id: string };
+        const { id, ...row } = journalLine.parse(JSON.parse(replaceControls(text)));
         if (row.status !== "failed") this.#remember(id, row, span);
       } catch {
-        // The line was cut short by a crash or a full disk, so its run is repeated.
+        // The line was edited, or cut short by a crash or a full disk, so its run is repeated.
       }
     }
   }

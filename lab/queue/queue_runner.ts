@@ -20,6 +20,7 @@ import { explainError, outlastOutage, rejectionReason } from "../../robots/redis
 import { EXPERIMENT_QUEUE_PREFIX } from "../../robots/redis/keys.ts";
 import { readCodeHash } from "../experiment/code_hash.ts";
 import type { Combination } from "../experiment/combination.ts";
+import { simulatedRowSchema } from "../experiment/rows.ts";
 import { type ExperimentRunner, failedSimulation, type TimedRow } from "../experiment/runner.ts";
 import {
   ANNOUNCE_INTERVAL_MS,
@@ -28,7 +29,6 @@ import {
   isLost,
   parseWith,
   QueueStore,
-  simulatedRowSchema,
   type WorkerAnnouncement,
 } from "./store.ts";
 

@@ -8,7 +8,6 @@ import type { Job } from "bullmq";
 import { z } from "zod";
 import type { RedisClient } from "../../robots/redis/client.ts";
 import { EXPERIMENT_QUEUE_PREFIX, KEY_TTL_MS } from "../../robots/redis/keys.ts";
-import { OBSERVED_STATUSES, SECRET_STATUSES } from "../charts/summary.ts";
 import { type ExperimentRow, TARGET_READINGS } from "../experiment/rows.ts";
 import { robotScenario } from "../replay/scenario_schema.ts";
 import type { SimulationPlan } from "../sweep/plan.ts";
@@ -80,32 +79,6 @@ export type WorkerAnnouncement = z.infer<typeof workerAnnouncement>;
 
 /** The data of a job. `combination` is an index into the stored settings. */
 export const runRequest = z.strictObject({ combination: count, seed: count });
-
-const values = z.record(z.string(), z.number());
-
-/** The result of a job. */
-export const simulatedRowSchema = z.strictObject({
-  status: z.enum([...SECRET_STATUSES, ...OBSERVED_STATUSES]),
-  survivors: count.exactOptional(),
-  values,
-  coverageMs: z.array(z.number()),
-  names: z.array(z.string()).exactOptional(),
-  missingReports: count.exactOptional(),
-  curve: z
-    .array(
-      z.strictObject({
-        round: count,
-        timeMs: z.number(),
-        robotsUp: count,
-        missingReports: count,
-        values,
-      }),
-    )
-    .exactOptional(),
-  notes: z.array(z.string()),
-  uploads: z.strictObject({ dropped: count, backlog: count, saturated: count }).optional(),
-  repeatTimeoutMs: count.exactOptional(),
-}) satisfies z.ZodType<ExperimentRow>;
 
 /** The settings of an experiment. Each is stored once, because an edge list can take megabytes. */
 const storedSettings = z.strictObject({
