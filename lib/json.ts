@@ -81,12 +81,12 @@ export function stringifyJson(value: unknown, indent?: number): string {
 
 /**
  * Removes the control characters from the strings in JSON text, so that a file from someone else
- * cannot control the terminal or forge a line of output. Line breaks and tabs become a space, and
- * the others U+FFFD.
+ * cannot control the terminal, forge a line of output or reverse its text. Line breaks and tabs
+ * become a space, and the others U+FFFD.
  */
 export function replaceControls(json: string): string {
   return json.replaceAll(
-    /(\\\\)|((?:\\[nrt])+)|\\[bf]|\\u00(?:[0189]\p{AHex}|7[fF])|[\u007f-\u009f]/gu,
+    /(\\\\)|((?:\\[nrt])+)|\\[bf]|\\u(?:00[0189]\p{AHex}|007[fF]|202[a-eA-E]|206[6-9])|[\u007f-\u009f\u202a-\u202e\u2066-\u2069]/gu,
     (_, backslash?: string, spaces?: string) => backslash ?? (spaces ? " " : "\uFFFD"),
   );
 }

@@ -32,11 +32,12 @@ export function announceReplayedCode(replayPath: string, codePath: string): void
   // The loaders remove `..` before they follow links, unlike the operating system.
   if (!existsSync(resolve(codePath))) return;
   const target = realpathSync(resolve(codePath));
-  const directories = [dirname(replayPath), realpathSync(dirname(replayPath)), process.cwd()];
+  // The user has chosen these two, so a project may itself be inside a hidden directory.
+  const directories = [dirname(replayPath), process.cwd()];
   for (const path of [codePath, target]) {
     if (CODE_EXTENSION.test(path) && directories.some((from) => !isHidden(path, from))) continue;
     throw new UserError(
-      `cannot replay ${replayPath}: it would run ${path}, which is not a visible JavaScript or TypeScript file`,
+      `cannot replay ${replayPath}: it would run ${path}, which is not a visible JavaScript or TypeScript file; if you trust it, rename it and update the replay file`,
       2,
     );
   }

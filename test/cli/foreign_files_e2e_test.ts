@@ -77,8 +77,15 @@ describe.for(REPLAYS)("a replay of a $kind", ({ kind, command, code }) => {
     expect(await run(command, cwd)).toEqual({
       code: 2,
       stdout: "",
-      stderr: expect.stringMatching(/^.*not a visible JavaScript or TypeScript file\n$/),
+      stderr: expect.stringMatching(/^.*not a visible JavaScript or TypeScript file; .*\n$/),
     });
+  });
+
+  test("refuses a hidden file although the replay file is linked into its directory", async () => {
+    const cwd = directoryWith({ ".x/a.mjs": code, ".x/a.json": replaysOf("a.mjs")[kind] });
+    symlinkSync(".x", join(cwd, "latest"));
+    const { stderr } = await run(command.replace("a.json", "latest/a.json"), cwd);
+    expect(stderr).toContain("not a visible JavaScript");
   });
 
   test("names the file before it runs, also in a project below a hidden directory", async () => {
@@ -96,12 +103,12 @@ describe.for(REPLAYS)("a replay of a $kind", ({ kind, command, code }) => {
   });
 });
 
-/** Hides text, clears the screen, sets the clipboard and starts a line of its own. */
-const HOSTILE = "\u001b[8m\u009b2J\u001b]52;c;eA\u0007\r\nforged";
+/** Reverses and hides text, clears the screen, sets the clipboard and starts a line of its own. */
+const HOSTILE = "\u202e\u001b[8m\u009b2J\u001b]52;c;eA\u0007\r\nforged";
 
 function expectEscaped({ code, stdout, stderr }: CommandResult): void {
   expect(code, stderr).not.toBe(2);
-  expect(stdout + stderr).not.toMatch(/(?!\n)\p{Cc}|^forged/mu);
+  expect(stdout + stderr).not.toMatch(/(?!\n)\p{Cc}|\u202e|^forged/mu);
 }
 
 function historyOfRead(fields: object): string {
@@ -136,6 +143,31 @@ test("a journal and a fault plan cannot control the terminal", async () => {
   expect(result.stdout + result.stderr).toContain("forged");
   expectEscaped(result);
   expectEscaped(await run(`${command} --json`, cwd));
+});
+
+describe("resuming an experiment", () => {
+  const command = "experiment --robots 3 --seeds 1 --jobs 1 --out a.csv";
+
+  test.for([{ repeatTimeoutMs: "5s; calc #" }, { values: null }])(
+    "repeats a run whose row has %j",
+    async (fields) => {
+      const cwd = tempDirectory();
+      await run(command, cwd);
+      const csv = readFileSync(join(cwd, "a.csv"), "utf8");
+      const [header, row] = readFileSync(join(cwd, "a.jsonl"), "utf8").split("\n");
+      const edited = JSON.stringify({ ...JSON.parse(row!), ...fields });
+      writeFileSync(join(cwd, "a.jsonl"), `${header}\n${edited}\n`);
+      expect((await run(command, cwd)).code).toBe(0);
+      expect(readFileSync(join(cwd, "a.csv"), "utf8")).toBe(csv);
+    },
+  );
+
+  test.for(["a.csv", "a.html"])("does not write through the link %s", async (name) => {
+    const cwd = directoryWith({ "a.jsonl": '{"format":"hearsay-experiment"}\n', other: "kept" });
+    symlinkSync("other", join(cwd, name));
+    expect((await run(command, cwd)).stderr).toContain(`${name}: it is a symbolic link`);
+    expect(readFileSync(join(cwd, "other"), "utf8")).toBe("kept");
+  });
 });
 
 describe.for<[string, (text: string) => Buffer]>([

@@ -169,7 +169,7 @@ describe("hearsay test --module", () => {
     await hearsay(["test", ...ECHO, "--module", "node.ts"], { cwd });
     save("body.echo");
     const fixed = await replay();
-    const notice = expect.stringMatching(/^this replay runs the code in .*node\.ts\n$/);
+    const notice = expect.stringMatching(/^hearsay: this replay runs the code in .*node\.ts\n$/);
     expect(fixed).toMatchObject({ code: 0, stderr: notice });
     expect(fixed.stdout).toMatch(/^VALID [^]*\nThe saved failure \(.+\) no longer occurs\.\n$/);
     save("1");
