@@ -127,7 +127,7 @@ test("a history can neither control the terminal nor add to a suggested option",
   const result = await run("check a b --model cas-register", cwd);
   expectEscaped(result);
   expect(result.stdout).toMatch(/--initial-value '"[\w\\]+"' /);
-  expect(result.stderr).toContain("pass --ignore-fields with its name");
+  expect(result.stderr).toContain("pass --ignore-fields with the name");
 });
 
 test("a journal and a fault plan cannot control the terminal", async () => {

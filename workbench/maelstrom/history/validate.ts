@@ -157,8 +157,8 @@ export function requireSessions(history: readonly HistoryEvent[], check: string)
 
 function fieldError(at: number, field: string, problem: string): InvalidHistoryError {
   // The name comes from the history. Clojure's names often end with a question mark.
-  const isPlain = /^[\p{L}\p{N}_.:/?-]+$/u.test(field);
-  const option = `--ignore-fields ${isPlain ? shellQuote(field) : "with its name"} (ignoreFields in checkHistory)`;
+  const isPlain = /^[\p{L}\p{N}_.,:/?-]+$/u.test(field);
+  const option = `--ignore-fields ${isPlain ? shellQuote(field) : "with the name"} (ignoreFields in checkHistory)`;
   return new InvalidHistoryError(at, `${problem}; if that is harmless, pass ${option}`);
 }
 
