@@ -306,8 +306,8 @@ export const JOB_MUTANTS: readonly JobMutant[] = [
     edits: [
       {
         file: RUN_STORE,
-        find: '"lost") this.#adoptTimeZero(startedAtMs',
-        replace: '"lost") this.#adoptTimeZero(startedAtMs ?? "0"',
+        find: "#adoptTimeZero(field) {",
+        replace: '#adoptTimeZero(field) { if (field === null) field = "0";',
       },
     ],
     violation: /gossiped before time zero was set/,
