@@ -39,8 +39,8 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "topo
   readonly logsToStderr?: boolean;
   /** Whether views may display the words of the secret. */
   readonly showSecret?: boolean;
-  /** Whether the run was planned with the demonstration faults. The user may have replaced them since. */
-  readonly hasDemonstrationFaults?: boolean;
+  /** The demonstration faults, if the run was planned with them. The user may have replaced them since. */
+  readonly demonstrationPlan?: FaultPlan;
   /** Whether `faults` was carried over from a run in which the user had changed it. */
   readonly hasKeptFaults?: boolean;
   /** Whether the user controls the run from its page. Stopping it is then not a failure. */

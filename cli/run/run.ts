@@ -315,7 +315,7 @@ async function discoverMachines({
 
 function announceFaults(display: RunDisplay, options: RunOptions): void {
   const { faults, killEveryMs, robots } = options;
-  const isDemonstration = options.hasDemonstrationFaults && !options.hasKeptFaults;
+  const isDemonstration = options.demonstrationPlan && !options.hasKeptFaults;
   const list = describeFaults(faults, killEveryMs).join("; ") || "none";
   display.note(
     isDemonstration ? `demonstration faults: ${list} (--loss 0 turns them off)` : `faults: ${list}`,

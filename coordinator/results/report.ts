@@ -40,7 +40,7 @@ export interface RunReportOptions extends Pick<
   | "automatic"
   | "killEveryMs"
   | "faults"
-  | "hasDemonstrationFaults"
+  | "demonstrationPlan"
   | "hasKeptFaults"
   | "topology"
 > {
@@ -68,22 +68,13 @@ export class RunReport {
     return this.#recording?.plans.first ?? this.#options.faults;
   }
 
-  /** Whether {@linkcode faults} are the demonstration faults. */
-  get hasDemonstrationFaults(): boolean {
-    return this.#options.hasDemonstrationFaults === true && !this.#wasPlanChangedBeforeStart;
-  }
-
-  /** Whether the user changed the fault plan after time zero. */
-  get wasPlanChanged(): boolean {
-    return this.#recording?.plans.hasChanged === true;
-  }
-
-  get #wasPlanChangedBeforeStart(): boolean {
-    const { faults, hasKeptFaults = false } = this.#options;
-    return (
-      hasKeptFaults ||
-      !isDeepStrictEqual(this.faults.rules.map(describeRule), faults.rules.map(describeRule))
-    );
+  /** Which of the run's faults were demonstration faults, if any. The user may have changed the plan. */
+  get demonstrationFaults(): ReportContent["demonstrationFaults"] {
+    const defaults = this.#options.demonstrationPlan?.rules.map(describeRule);
+    if (defaults === undefined) return undefined;
+    const rules = this.faults.rules.map(describeRule);
+    if (isDeepStrictEqual(rules, defaults) && !this.#recording?.plans.hasChanged) return "all";
+    return rules.some((rule) => defaults.includes(rule)) ? "some" : undefined;
   }
 
   /** Sets the start time, on the same clock as the events. Only the first call has an effect. */
@@ -159,6 +150,9 @@ export class RunReport {
       figures: [
         ["hosts", formatThousands(result.hosts.length)],
         ["robots started", formatThousands(result.robotsStarted)],
+        ...(result.robotsRemoved
+          ? [["robots removed", formatThousands(result.robotsRemoved)] as const]
+          : []),
         ...(hasWinner(config) ? convergenceFigures(result) : []),
         ["startup", formatDuration(result.startupMs)],
         ["duration", formatDuration(elapsedMs)],
@@ -169,7 +163,7 @@ export class RunReport {
       simulation: simCommandOf(config, this.faults, this.#options.given),
       network: result.network,
       faults: result.faults,
-      hasDemonstrationFaults: this.hasDemonstrationFaults,
+      demonstrationFaults: this.demonstrationFaults,
       metadata: { ...metadata, ...recording.nodeMetadata },
       words: words?.finish((id) => recording.indexOf(id)),
       blocks: [block],
@@ -190,18 +184,19 @@ export class RunReport {
 
   /** Lists the caveats to show next to the command that reproduces the run. */
   #reproductionCaveats({ copy, restarts, robots, robotsStarted }: RunResult): string[] {
-    const { given, killEveryMs } = this.#options;
+    const { given, killEveryMs, faults: initial, hasKeptFaults } = this.#options;
     const { faults } = this;
     const hasKills =
       killEveryMs !== undefined ||
       faults.rules.some(({ kind }) => familyOf(kind) === "process" && kind !== "crash-stop");
     const interventions = [
-      ...(this.wasPlanChanged ? ["the fault plan was changed"] : []),
+      ...(this.#recording?.plans.hasChanged ? ["the fault plan was changed"] : []),
       ...(restarts > 0 && !hasKills ? ["robots crashed or were killed or moved"] : []),
       ...(robotsStarted > robots ? ["more robots joined"] : []),
     ];
     return [
-      ...(this.#wasPlanChangedBeforeStart
+      ...(hasKeptFaults ||
+      !isDeepStrictEqual(faults.rules.map(describeRule), initial.rules.map(describeRule))
         ? [
             "Before gossip started, the fault plan was changed. Only the sim command below includes that change.",
           ]

@@ -83,7 +83,7 @@ export function planRun(given: SettingValues, launch: LaunchOptions): RunOptions
       ? defaultTimeouts({ ...grouped, streamMs }, secret.length, buildGraph(topology, robots, seed))
       : { timeoutMs }),
     given,
-    hasDemonstrationFaults,
+    ...(hasDemonstrationFaults && { demonstrationPlan: resolved.faults }),
     automatic: automatic.filter((name) => given[name] === undefined),
     showSecret: launch.showSecret === true || !hasOwnSecret(given),
     run,

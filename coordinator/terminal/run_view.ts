@@ -63,8 +63,8 @@ export interface RunOutcome {
   readonly promisesConvergence?: boolean;
   /** Whether the run has `--latency` or `--bandwidth`. @default false */
   readonly hasGivenNetwork?: boolean;
-  /** Present if the run started with the demonstration faults. It says whether they were changed later. */
-  readonly demonstrationFaults?: "unchanged" | "changed";
+  /** Which of the run's faults were demonstration faults, if any. */
+  readonly demonstrationFaults?: "all" | "some" | undefined;
   /** In a stream of words, a description of when they are published. */
   readonly schedule?: string;
   /** Whether the run failed because of a mistake in its protocol. @default false */

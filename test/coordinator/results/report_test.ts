@@ -2,6 +2,7 @@
 import { expect, it } from "vitest";
 
 import { resultOf, type RunResult } from "../../../coordinator/results/run_result.ts";
+import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { RunTally } from "../../../coordinator/progress/run_tally.ts";
 import { RunReport, type RunReportOptions } from "../../../coordinator/results/report.ts";
 import { robotId } from "../../../lib/ids.ts";
@@ -114,10 +115,27 @@ it.each<[Partial<RunReportOptions>, Partial<RunResult>, string[]]>([
   expect(remarks).toEqual(texts.map((text) => expect.stringContaining(text)));
 });
 
-it("names the demonstration faults, unless the user has replaced them", async () => {
-  const options = { hasDemonstrationFaults: true };
-  expect(await render(options, {})).toContain(">Demonstration faults: ");
-  expect(await render({ ...options, hasKeptFaults: true }, {})).toContain(">Faults: ");
+const DEMONSTRATION_FAULTS: FaultPlan = { rules: [{ kind: "loss", rate: 0.1 }] };
+
+it.each<[FaultPlan["rules"], string]>([
+  [DEMONSTRATION_FAULTS.rules, ">Demonstration faults: "],
+  [
+    [...DEMONSTRATION_FAULTS.rules, { kind: "loss", rate: 1 }],
+    ">Faults, including demonstration faults: ",
+  ],
+  [[{ kind: "loss", rate: 1 }], ">Faults: "],
+])(
+  "names the demonstration faults, unless the user has replaced them (%#)",
+  async (rules, text) => {
+    expect(
+      await render({ demonstrationPlan: DEMONSTRATION_FAULTS, faults: { rules } }, {}),
+    ).toContain(text);
+  },
+);
+
+it("counts the robots that were removed", async () => {
+  expect(await render({}, { robotsRemoved: 3 })).toContain("robots removed");
+  expect(await render({}, {})).not.toContain("robots removed");
 });
 
 it("simulates the plan of time zero, and mentions the changes before and after it", async () => {

@@ -130,12 +130,12 @@ test("lists the faults that hit processes", () => {
   );
 });
 
-test("names the demonstration faults, and says if they were changed", () => {
-  expect(draw({ demonstrationFaults: "unchanged" })).toContain(
+test("names the demonstration faults, and says if there were others", () => {
+  expect(draw({ demonstrationFaults: "all" })).toContain(
     "   faults     234 lost · 1 duplicated · 2 delayed (demonstration faults)",
   );
-  expect(draw({ demonstrationFaults: "changed" })).toContain(
-    "              2 delayed (demonstration faults at first)",
+  expect(draw({ demonstrationFaults: "some" })).toContain(
+    "              2 delayed (including demonstration faults)",
   );
 });
 
