@@ -79,7 +79,8 @@ it("a failed test names a report that opens with the shrunk case and its replay 
   expect(await page.locator(".sequence .delivered").count()).toBeGreaterThan(1);
   const command = (await page.textContent(".verdict + h3 + pre"))!.split(" ");
   const replayed = await hearsayInProcess(command.slice(command.indexOf("test")), { cwd });
-  expect(replayed).toMatchObject({ code: 1, stderr: "" });
+  expect(replayed.code).toBe(1);
+  expect(replayed.stderr).toMatch(/^hearsay: this replay runs the code in .+\n$/);
 });
 
 it("the report of a lost value shows the dropped messages on its first screen", async () => {
