@@ -79,7 +79,8 @@ export const simulatedRowSchema = z.strictObject({
   survivors: count.exactOptional(),
   values,
   coverageMs: z.array(z.number()),
-  names: z.array(z.string()).exactOptional(),
+  // The names become keys of plain objects.
+  names: z.array(z.string().refine((name) => !(name in Object.prototype))).exactOptional(),
   missingReports: count.exactOptional(),
   curve: z
     .array(

@@ -148,19 +148,20 @@ test("a journal and a fault plan cannot control the terminal", async () => {
 describe("resuming an experiment", () => {
   const command = "experiment --robots 3 --seeds 1 --jobs 1 --out a.csv";
 
-  test.for([{ repeatTimeoutMs: "5s; calc #" }, { values: null }])(
-    "repeats a run whose row has %j",
-    async (fields) => {
-      const cwd = tempDirectory();
-      await run(command, cwd);
-      const csv = readFileSync(join(cwd, "a.csv"), "utf8");
-      const [header, row] = readFileSync(join(cwd, "a.jsonl"), "utf8").split("\n");
-      const edited = JSON.stringify({ ...JSON.parse(row!), ...fields });
-      writeFileSync(join(cwd, "a.jsonl"), `${header}\n${edited}\n`);
-      expect((await run(command, cwd)).code).toBe(0);
-      expect(readFileSync(join(cwd, "a.csv"), "utf8")).toBe(csv);
-    },
-  );
+  test.for([
+    { repeatTimeoutMs: "5s; calc #" },
+    { values: null },
+    { names: ["constructor"], survivors: 9 },
+  ])("repeats a run whose row has %j", async (fields) => {
+    const cwd = tempDirectory();
+    await run(command, cwd);
+    const csv = readFileSync(join(cwd, "a.csv"), "utf8");
+    const [header, row] = readFileSync(join(cwd, "a.jsonl"), "utf8").split("\n");
+    const edited = JSON.stringify({ ...JSON.parse(row!), ...fields });
+    writeFileSync(join(cwd, "a.jsonl"), `${header}\n${edited}\n`);
+    expect((await run(command, cwd)).code).toBe(0);
+    expect(readFileSync(join(cwd, "a.csv"), "utf8")).toBe(csv);
+  });
 
   test.for(["a.csv", "a.html"])("does not write through the link %s", async (name) => {
     const cwd = directoryWith({ "a.jsonl": '{"format":"hearsay-experiment"}\n', other: "kept" });
