@@ -71,13 +71,13 @@ export interface ExperimentRow {
 }
 
 const count = z.int().nonnegative();
-const values = z.record(z.string(), z.number());
+const numbersByName = z.record(z.string(), z.number());
 
 /** Validates the row of a simulated run that comes from another process. */
 export const simulatedRowSchema = z.strictObject({
   status: z.enum(ROW_STATUSES),
   survivors: count.exactOptional(),
-  values,
+  values: numbersByName,
   coverageMs: z.array(z.number()),
   // The names become keys of plain objects.
   names: z.array(z.string().refine((name) => !(name in Object.prototype))).exactOptional(),
@@ -89,7 +89,7 @@ export const simulatedRowSchema = z.strictObject({
         timeMs: z.number(),
         robotsUp: count,
         missingReports: count,
-        values,
+        values: numbersByName,
       }),
     )
     .exactOptional(),
