@@ -103,8 +103,9 @@ test("counts a robot again after it and its host were frozen", LONG, async () =>
     for (const pid of pids) process.kill(pid, "SIGCONT");
   }
   // The robot reports by itself, and its host regains the lease in a later poll, in either order.
-  await eventually(async () => (await status()).robotsComplete === 2);
   await eventually(async () => (await status()).unattended.length === 0);
+  await eventually(async () => (await status()).robotsComplete === 2);
+  expect((await status()).unattended).toEqual([]);
 });
 
 test("names a winner that vanished before it wrote the file", LONG, async () => {
