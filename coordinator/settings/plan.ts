@@ -98,7 +98,7 @@ export function planRun(given: SettingValues, launch: LaunchOptions): RunOptions
 
 /**
  * Checks whether the user has chosen no protocol, topology, network or fault, not even `--loss 0`.
- * Otherwise, the user is measuring something, and faults that nobody asked for would distort it.
+ * Otherwise, the user is measuring something, and the demonstration faults would distort the result.
  */
 function allowsDemonstrationFaults(given: SettingValues): boolean {
   return (
