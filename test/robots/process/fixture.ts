@@ -1,5 +1,5 @@
 /**
- * The parts of a robot process, for tests that run them in virtual time against a real Redis.
+ * The components of a robot process, for tests that run them in virtual time against a real Redis.
  *
  * @module
  */

@@ -10,6 +10,7 @@ import {
   RobotGroup,
   type RobotGroupOptions,
 } from "../../../robots/process/robot_group.ts";
+import { loadProtocol, type ProtocolSource } from "../../../robots/protocols/compile.ts";
 import { eventOf } from "../../../robots/redis/event_stream.ts";
 import { groupSize } from "../../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../../robots/redis/run_config.ts";
@@ -30,7 +31,11 @@ import {
 const POLL_MS = 250;
 const LOSSY: FaultPlan = { rules: [{ kind: "tick-loss", rate: 1 }] };
 
-async function setUp(name = "r1", config: Partial<RunConfig> = {}) {
+async function setUp(
+  name = "r1",
+  config: Partial<RunConfig> = {},
+  protocolSource?: ProtocolSource,
+) {
   const { store, context, network, logs, count } = await makeProcess(name, {
     robotsPerProcess: groupSize(name),
     ...config,
@@ -41,7 +46,7 @@ async function setUp(name = "r1", config: Partial<RunConfig> = {}) {
   const dir = tempDirectory();
   const createNetwork = vi.fn<RobotGroupOptions["createNetwork"]>(() => network);
   const load = (generation = 1) =>
-    RobotGroup.load({ ...context, generation, createNetwork, host: "here", dir });
+    RobotGroup.load({ ...context, generation, createNetwork, host: "here", dir, protocolSource });
   return {
     ...interceptNetwork(network),
     network,
@@ -272,6 +277,44 @@ describe("a protocol", () => {
     await start();
     deliver(r2, ALL_WORDS);
     expect(reporter().timeline.samples.at(-1)).toMatchObject({ received: 1, redundantWords: 0 });
+  });
+});
+
+describe("an observer and a stream together", () => {
+  /** Starts r1, whose words are due after 100 and 500 ms. It is observed every 200 ms. */
+  async function startObservedStream(report: string) {
+    const code = `return {
+      parameters: { rounds: 3 },
+      start: (robot) => ({ report() { ${report} } }),
+      observe: () => ({}),
+    };`;
+    const source = { name: "count.mjs", sha256: "ab", code };
+    const config = {
+      protocol: loadProtocol(source.name, {}, source),
+      stream: { warmUpMs: 100, everyMs: 100, coolDownMs: 0 },
+      gossipMs: 200,
+      startsPaused: true,
+    };
+    const t = await setUp("r1", config, source);
+    const group = await t.start();
+    await t.store.start(1000);
+    await group.poll();
+    await t.poll(8);
+    return { ...t, group };
+  }
+
+  test("report the words that have been published by each round", async () => {
+    const { store } = await startObservedStream("return robot.known;");
+    const [pieces] = (await store.reports.read([r1]))!;
+    expect(pieces!.map(({ reports }) => JSON.parse(reports)[1])).toEqual([[], [0], [0], [0, 4]]);
+  });
+
+  test("both stop when a report fails", async () => {
+    const { store, group, ends } = await startObservedStream('throw new Error("bug");');
+    await group.close();
+    expect(ends).toEqual([{ kind: "stopped" }]);
+    expect((await store.describe())!.end).toMatchObject({ cause: "protocol-error" });
+    expect(await store.redis.exists(store.keys.reports(r1), store.keys.published)).toBe(0);
   });
 });
 

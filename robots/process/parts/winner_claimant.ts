@@ -1,21 +1,25 @@
 /**
- * Chooses the one robot of a process that claims the winner key, so that thousands of robots that
- * finish together do not all claim it.
+ * The part that claims the win. It chooses one robot of its process, so that thousands of robots that
+ * finish together do not all claim the winner key. That robot's `ResultPublisher` sets the key with
+ * SETNX and writes the file.
  *
  * @module
  */
-import type { RobotId } from "../../lib/ids.ts";
-import { CompletionBarrier } from "../redis/completion_barrier.ts";
-import { ignoreUnusableKey } from "../redis/errors.ts";
-import { readWinner } from "../redis/winner_key.ts";
-import type { GroupContext } from "./context.ts";
-import { ResultPublisher, type ResultPublisherOptions } from "./publish_result.ts";
-import type { RobotInstance } from "./robot_instance.ts";
+import type { RobotId } from "../../../lib/ids.ts";
+import { CompletionBarrier } from "../../redis/completion_barrier.ts";
+import { ignoreUnusableKey } from "../../redis/errors.ts";
+import { readWinner } from "../../redis/winner_key.ts";
+import type { GroupContext } from "../context.ts";
+import type { GroupMembers } from "../group_members.ts";
+import type { Part } from "../part.ts";
+import { ResultPublisher, type ResultPublisherOptions } from "../publish_result.ts";
+import type { RobotInstance } from "../robot_instance.ts";
 
 type PublishingOptions = Pick<ResultPublisherOptions, "host" | "dir" | "onFailure">;
 
-export class GroupClaimant {
+export class WinnerClaimant implements Part {
   readonly #context: GroupContext;
+  readonly #members: Pick<GroupMembers, "progress">;
   readonly #options: PublishingOptions;
   readonly #barrier: CompletionBarrier;
   /** The robots that may claim, in the order in which they finished. */
@@ -24,36 +28,37 @@ export class GroupClaimant {
   #waitsForAll: boolean;
   #closed = false;
 
-  constructor(context: GroupContext, options: PublishingOptions) {
+  constructor(
+    context: GroupContext,
+    members: Pick<GroupMembers, "progress">,
+    options: PublishingOptions,
+  ) {
     this.#context = context;
+    this.#members = members;
     this.#options = options;
     this.#barrier = new CompletionBarrier(context.store, context.run.config, context.crashes);
     this.#waitsForAll = context.run.config.waitForAll ?? false;
   }
 
   /** Adds a robot that has finished gossiping. The first survivor claims. */
-  add(instance: RobotInstance): void {
+  onDone(instance: RobotInstance): void {
     if (!instance.survives) return;
     this.#candidates.set(instance.id, instance);
     if (this.#current === undefined) this.#publishAs(instance);
   }
 
   /** Removes a killed robot. If it was the claimant, the next poll chooses another. */
-  remove({ id }: RobotInstance): void {
+  onKilled({ id }: RobotInstance): void {
     this.#candidates.delete(id);
     if (this.#current?.robot !== id) return;
     void this.#current.publisher.close();
     this.#current = undefined;
   }
 
-  /**
-   * Checks the `--wait-for-all` barrier and reconsiders the claimant.
-   *
-   * @param complete Number of survivors in this process that have the whole secret.
-   */
-  async poll(complete: number): Promise<void> {
+  /** Checks the `--wait-for-all` barrier and reconsiders the claimant. */
+  async poll(): Promise<void> {
     const { store, run } = this.#context;
-    if (run.config.waitForAll) await this.#pollBarrier(complete);
+    if (run.config.waitForAll) await this.#pollBarrier();
     const [first] = this.#candidates.values();
     if (this.#current === undefined && first !== undefined) this.#publishAs(first);
     if (this.#candidates.size < 2) return;
@@ -68,8 +73,9 @@ export class GroupClaimant {
     await this.#current?.publisher.close();
   }
 
-  async #pollBarrier(complete: number): Promise<void> {
+  async #pollBarrier(): Promise<void> {
     const { group, reporter, store, run, crashes } = this.#context;
+    const complete = this.#members.progress().robotsComplete;
     // Send the events first, so that observers count every robot before any robot claims.
     if (this.#waitsForAll && complete === crashes.survivorsIn(group)) await reporter.send();
     await this.#barrier.report(group, complete);

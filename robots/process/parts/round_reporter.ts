@@ -1,19 +1,24 @@
 /**
- * Takes the reports of a process's robots in each observed round, and sends them to Redis.
+ * The part that reports to an observer. It takes the reports of its process's robots in each observed
+ * round, sends them to Redis, and stops the robots after the last round.
  *
  * @module
  */
-import { monotonicNowMs } from "../../lib/platform/clock.ts";
-import { sleep } from "../../lib/platform/deadline.ts";
-import { lastObservedRound, nextObservedRound } from "../protocols/choice.ts";
-import { ignoreOutage } from "../redis/errors.ts";
+import { numberOf } from "../../../lib/ids.ts";
+import { monotonicNowMs } from "../../../lib/platform/clock.ts";
+import { sleep } from "../../../lib/platform/deadline.ts";
+import { lastObservedRound, nextObservedRound } from "../../protocols/choice.ts";
+import { ignoreOutage } from "../../redis/errors.ts";
 import {
   partBytes,
   REPORT_BATCH_BYTES,
   reportBacklogBytesMax,
   type ReportPart,
-} from "../redis/report_streams.ts";
-import type { GroupContext } from "./context.ts";
+} from "../../redis/report_streams.ts";
+import type { GroupContext } from "../context.ts";
+import type { GroupMembers } from "../group_members.ts";
+import type { Part } from "../part.ts";
+import type { RobotInstance } from "../robot_instance.ts";
 
 /** A part ends after this many characters, so that a large round needs no large command. */
 const PART_CHARS = 32 * 1024;
@@ -27,18 +32,10 @@ const RETRY_MS = 100;
 const DROPPED =
   "dropped reports because the observer or Redis did not keep up; raise observeEvery or --gossip-interval";
 
-export interface RoundReporterOptions {
-  readonly context: GroupContext;
-  /** Returns the number and report of each robot that is up. `atMs` is on the local clock. */
-  readonly collect: (atMs: number) => Iterable<readonly [robot: number, report: unknown]>;
-  /** Called after the last round, when further gossip could change no result. */
-  readonly onFinished: () => void;
-  /** Called if Redis refuses the reports for another reason than an outage. */
-  readonly onError: (error: unknown) => void;
-}
-
-export class RoundReporter {
-  readonly #options: RoundReporterOptions;
+export class RoundReporter implements Part {
+  readonly #context: GroupContext;
+  readonly #members: GroupMembers;
+  readonly #onError: (error: unknown) => void;
   readonly #bytesMax: number;
   /** The parts that Redis has not taken yet. */
   readonly #queue: ReportPart[] = [];
@@ -54,35 +51,45 @@ export class RoundReporter {
   #hasDropped = false;
   #isClosed = false;
 
-  constructor(options: RoundReporterOptions) {
-    this.#options = options;
-    this.#bytesMax = reportBacklogBytesMax(options.context.run.config, options.context.group);
+  /** @param onError Called if Redis refuses the reports for another reason than an outage. */
+  constructor(context: GroupContext, members: GroupMembers, onError: (error: unknown) => void) {
+    this.#context = context;
+    this.#members = members;
+    this.#onError = onError;
+    this.#bytesMax = reportBacklogBytesMax(context.run.config, context.group);
   }
 
-  /** Begins to report. @param upSinceMs When the robots came up, in milliseconds since time zero. */
   start(upSinceMs: number): void {
     if (this.#isClosed) return;
-    const { protocol, gossipMs } = this.#options.context.run.config;
+    const { protocol, gossipMs } = this.#context.run.config;
     this.#nextRound = upSinceMs === 0 ? 0 : nextObservedRound(protocol, upSinceMs / gossipMs);
     this.#firstRound = this.#nextRound ?? lastObservedRound(protocol) + 1;
     if (this.#nextRound !== undefined) return this.#schedule();
     // An empty round after the last one tells the coordinator not to wait for this process.
     this.#enqueue(this.#firstRound, ["{}"], false);
-    this.#options.onFinished();
+    this.#members.close();
   }
 
-  /**
-   * Reports the rounds that are due. Call it before each change to a robot: a timer can be late, and
-   * the reports then still show the state at the time of their round.
-   */
-  reportDue(): void {
+  /** Reports before a change, so that a late timer does not alter what a round shows. */
+  beforeChange(): void {
+    this.#reportDue();
+  }
+
+  /** Stops reporting. Resolves once the remaining reports are sent, or Redis takes no more. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#nextRound = undefined;
+    clearTimeout(this.#timer);
+    await this.#sending;
+  }
+
+  #reportDue(): void {
     if (this.#nextRound === undefined) return;
     const dueAtMs = Math.max(this.#timeOf(this.#nextRound), this.#restUntilMs);
     const nowMs = monotonicNowMs();
     if (nowMs < dueAtMs) return;
-    const { context, collect, onFinished } = this.#options;
-    const { protocol, gossipMs } = context.run.config;
-    const parts = encodeParts(collect(dueAtMs));
+    const { protocol, gossipMs } = this.#context.run.config;
+    const parts = encodeReports(this.#members.robots, dueAtMs);
     // A report that throws ends the run.
     if (this.#isClosed) return;
     // All due rounds get the same reports, so they are as old as the first of those rounds.
@@ -104,24 +111,17 @@ export class RoundReporter {
     const endMs = monotonicNowMs();
     // Round 0 is slow only because it starts the robots and runs cold code, which happens once.
     if (!isStart) this.#restUntilMs = endMs + Math.min(endMs - nowMs, LATE_MS_MAX);
-    if (round === undefined) onFinished();
-  }
-
-  /** Stops reporting. Resolves once the remaining reports are sent, or Redis takes no more. */
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    this.#nextRound = undefined;
-    clearTimeout(this.#timer);
-    await this.#sending;
+    // After the last round, further gossip could change no result.
+    if (round === undefined) this.#members.close();
   }
 
   #timeOf(round: number): number {
-    const { startedAtMs, config } = this.#options.context.run;
+    const { startedAtMs, config } = this.#context.run;
     return startedAtMs + round * config.gossipMs;
   }
 
   #schedule(): void {
-    this.reportDue();
+    this.#reportDue();
     if (this.#nextRound === undefined) return;
     const waitMs = Math.max(this.#timeOf(this.#nextRound), this.#restUntilMs) - monotonicNowMs();
     this.#timer = setTimeout(() => this.#schedule(), Math.max(1, Math.ceil(waitMs)));
@@ -129,7 +129,7 @@ export class RoundReporter {
 
   #enqueue(round: number, parts: readonly string[], isLate: boolean): void {
     this.#makeRoom();
-    const { generation } = this.#options.context;
+    const { generation } = this.#context;
     const header = {
       round,
       generation,
@@ -142,7 +142,7 @@ export class RoundReporter {
       this.#queue.push(part);
       this.#queuedBytes += partBytes(part);
     }
-    this.#sending ??= this.#send().catch(this.#options.onError);
+    this.#sending ??= this.#send().catch(this.#onError);
   }
 
   /** Drops the oldest rounds rather than the newest, because the last round has the result. */
@@ -151,7 +151,7 @@ export class RoundReporter {
       const index = this.#queue.findIndex(({ round }) => round > this.#sendingRound);
       if (index < 0) return;
       this.#remove(index, this.#queue[index]!.partCount);
-      if (!this.#hasDropped) this.#options.context.reporter.record("warning", { reason: DROPPED });
+      if (!this.#hasDropped) this.#context.reporter.record("warning", { reason: DROPPED });
       this.#hasDropped = true;
     }
   }
@@ -161,7 +161,7 @@ export class RoundReporter {
   }
 
   async #send(): Promise<void> {
-    const { store, group } = this.#options.context;
+    const { store, group } = this.#context;
     while (this.#queue.length > 0) {
       let count = 0;
       for (let bytes = 0; bytes < REPORT_BATCH_BYTES && count < this.#queue.length; count++)
@@ -178,18 +178,19 @@ export class RoundReporter {
   }
 }
 
-/** Encodes reports as one or more JSON objects. */
-function encodeParts(reports: Iterable<readonly [number, unknown]>): string[] {
+/** Encodes the reports of the robots that are up as one or more JSON objects, by robot number. */
+function encodeReports(robots: readonly RobotInstance[], atMs: number): string[] {
   const parts: string[] = [];
   let members: string[] = [];
   let chars = 0;
-  for (const [robot, report] of reports) {
+  for (const robot of robots) {
+    if (!robot.isUp) continue;
     if (chars >= PART_CHARS) {
       parts.push(`{${members.join()}}`);
       members = [];
       chars = 0;
     }
-    members.push(`"${robot}":${JSON.stringify(report)}`);
+    members.push(`"${numberOf(robot.id)}":${JSON.stringify(robot.report(atMs))}`);
     chars += members.at(-1)!.length;
   }
   return [...parts, `{${members.join()}}`];
