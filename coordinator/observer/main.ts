@@ -27,10 +27,10 @@ function serve({ config, source, plan }: ObserverSettings): void {
   const crashes = new RunCrashes(config);
   const timeoutMs = Math.ceil(Math.max(CALL_MS_MAX, robots * CALL_MS_PER_ROBOT));
 
-  process.on("message", ({ round, parts }: AssembledRound) => {
+  process.on("message", ({ round, pieces }: AssembledRound) => {
     const reports = new Map<number, unknown>();
     let missingReports = 0;
-    for (const { json, isStandIn } of parts) {
+    for (const { json, isStandIn } of pieces) {
       for (const [robot, report] of Object.entries(JSON.parse(json) as object)) {
         // The report may have been taken before the crash.
         if (crashes.timeMs(Number(robot) - 1) <= round * gossipMs) continue;

@@ -96,7 +96,7 @@ export class ObservationLoop {
       if (this.#unpublished.length > 0) this.publish().catch(ignoreOutage).catch(this.#onError);
       const assembled = this.#assembler.assemble(round);
       // A run that has lost all of its hosts must not count its empty rounds up to a success.
-      if (assembled === undefined || (assembled.parts.length === 0 && monitor.tally.obstacle)) {
+      if (assembled === undefined || (assembled.pieces.length === 0 && monitor.tally.obstacle)) {
         await this.#read(round, startedAtMs);
         continue;
       }
@@ -120,10 +120,10 @@ export class ObservationLoop {
     if (atMs < round * config.gossipMs) return sleep(POLL_MS);
     const groups = this.#assembler.awaited(round);
     const batches = await store.reports.read(groups).catch(ignoreOutage);
-    if (!batches?.some((parts) => parts.length > 0)) await sleep(POLL_MS);
+    if (!batches?.some((pieces) => pieces.length > 0)) await sleep(POLL_MS);
     const waitedMs = Math.min(monotonicNowMs() - startedAtMs - atMs, COUNTED_WAIT_MS_MAX);
-    for (const [i, parts] of batches?.entries() ?? [])
-      this.#assembler.add(groups[i]!, parts, { atMs, waitedMs });
+    for (const [i, pieces] of batches?.entries() ?? [])
+      this.#assembler.add(groups[i]!, pieces, { atMs, waitedMs });
   }
 
   async #append(): Promise<void> {

@@ -7,7 +7,7 @@
  * @module
  */
 import type { RobotId } from "../../lib/ids.ts";
-import type { ReportPart } from "../../robots/redis/report_streams.ts";
+import type { ReportPiece } from "../../robots/redis/report_streams.ts";
 
 /** How long a round waits for a silent process. It is as long as a lease. */
 const SILENCE_MS_MAX = 3000;
@@ -24,12 +24,15 @@ const RESTART_NOTICE_MS = 500;
 export interface AssembledRound {
   readonly round: number;
   /** The reports in the order of their robots. A stand-in was taken at another time. */
-  readonly parts: readonly { readonly json: ReportPart["reports"]; readonly isStandIn: boolean }[];
+  readonly pieces: readonly {
+    readonly json: ReportPiece["reports"];
+    readonly isStandIn: boolean;
+  }[];
 }
 
-/** All parts of one round of one process. */
-interface Snapshot extends Pick<ReportPart, "round" | "generation" | "firstRound" | "isLate"> {
-  readonly parts: string[];
+/** All pieces of one round of one process. */
+interface Snapshot extends Pick<ReportPiece, "round" | "generation" | "firstRound" | "isLate"> {
+  readonly pieces: string[];
 }
 
 interface ProcessReports {
@@ -85,18 +88,18 @@ export class RoundAssembler {
    */
   add(
     group: RobotId,
-    parts: readonly ReportPart[],
+    pieces: readonly ReportPiece[],
     read: { atMs: number; waitedMs: number },
   ): void {
     const process = this.#processes.get(group)!;
-    process.silentMs = parts.length > 0 ? 0 : process.silentMs + read.waitedMs;
+    process.silentMs = pieces.length > 0 ? 0 : process.silentMs + read.waitedMs;
     process.readAtMs = read.atMs;
-    for (const { part, partCount, reports, ...header } of parts) {
-      if (part === 1) process.incomplete = { ...header, parts: [] };
+    for (const { piece, pieceCount, reports, ...header } of pieces) {
+      if (piece === 1) process.incomplete = { ...header, pieces: [] };
       const snapshot = process.incomplete;
       // A process may have died in the middle of a round.
       if (snapshot?.round !== header.round || snapshot.generation !== header.generation) continue;
-      if (snapshot.parts.push(reports) < partCount) continue;
+      if (snapshot.pieces.push(reports) < pieceCount) continue;
       process.snapshots.push(snapshot);
       process.isExpected = false;
       // A process that was cut off together with its host has only been presumed dead.
@@ -120,16 +123,16 @@ export class RoundAssembler {
 
   /** Returns a round, or `undefined` if it must wait. Earlier rounds are discarded. */
   assemble(round: number): AssembledRound | undefined {
-    const parts = [];
+    const pieces = [];
     for (const process of this.#processes.values()) discardBefore(process, round);
     for (const process of this.#processes.values()) {
       const snapshot = this.#choose(process, round);
       if (snapshot === "wait") return undefined;
       if (snapshot === "down") continue;
       const isStandIn = snapshot.round !== round || snapshot.isLate;
-      for (const json of snapshot.parts) parts.push({ json, isStandIn });
+      for (const json of snapshot.pieces) pieces.push({ json, isStandIn });
     }
-    return { round, parts };
+    return { round, pieces };
   }
 
   #choose(process: ProcessReports, round: number): Snapshot | "down" | "wait" {

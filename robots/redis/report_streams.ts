@@ -1,7 +1,7 @@
 /**
  * The Redis streams that carry the reports of an observed run to its coordinator, one per process.
  *
- * An entry's ID is `ROUND-PART`, so a repeated write adds nothing, and a later entry shows that a
+ * An entry's ID is `ROUND-PIECE`, so a repeated write adds nothing, and a later entry shows that a
  * round will never arrive. Its `offset` counts the bytes written so far, which gives the size of the
  * stream. A full stream refuses entries until the coordinator has read some.
  *
@@ -14,11 +14,11 @@ import { execEach } from "./pipeline.ts";
 import { type GroupLayout, groupSize } from "./robot_groups.ts";
 
 /** Some of the reports of one process in one round. */
-export interface ReportPart {
+export interface ReportPiece {
   readonly round: number;
-  /** The position of this part, from 1 to `partCount`. */
-  readonly part: number;
-  readonly partCount: number;
+  /** The position of this piece, from 1 to `pieceCount`. */
+  readonly piece: number;
+  readonly pieceCount: number;
   readonly generation: number;
   /** The first round in which this generation of the process was up. */
   readonly firstRound: number;
@@ -53,13 +53,13 @@ if last and not isOwn(last) then
 end
 local offset, accepted = offsetOf(last), 0
 local offsetMax = offsetOf(redis.call('XRANGE', key, '-', '+', 'COUNT', 1)[1]) + ARGV[2]
-local lastRound, lastPart = string.match(last and last[1] or '0-0', '(%d+)-(%d+)')
+local lastRound, lastPiece = string.match(last and last[1] or '0-0', '(%d+)-(%d+)')
 for i = 3, #ARGV, 7 do
-  local round, part, parts, generation, firstRound, late, reports = unpack(ARGV, i, i + 6)
-  if round - lastRound > 0 or (round == lastRound and part - lastPart > 0) then
+  local round, piece, pieces, generation, firstRound, late, reports = unpack(ARGV, i, i + 6)
+  if round - lastRound > 0 or (round == lastRound and piece - lastPiece > 0) then
     if offset >= offsetMax then break end
     offset = offset + #reports + ${HEADER_BYTES}
-    redis.call('XADD', key, round .. '-' .. part, 'run', ARGV[1], 'offset', offset, 'parts', parts,
+    redis.call('XADD', key, round .. '-' .. piece, 'run', ARGV[1], 'offset', offset, 'pieces', pieces,
       'generation', generation, 'firstRound', firstRound, 'late', late, 'reports', reports)
   end
   accepted = accepted + 1
@@ -89,8 +89,8 @@ export function reportBacklogBytesMax({ robots }: GroupLayout, group: RobotId): 
   return Math.ceil((BACKLOG_BYTES_MAX * groupSize(group)) / robots);
 }
 
-/** Returns the size with which a part counts toward the limits. */
-export function partBytes({ reports }: ReportPart): number {
+/** Returns the size with which a piece counts toward the limits. */
+export function pieceBytes({ reports }: ReportPiece): number {
   return Buffer.byteLength(reports) + HEADER_BYTES;
 }
 
@@ -104,24 +104,24 @@ export class ReportStreams {
   }
 
   /**
-   * Appends parts until the stream holds `bytesMax`, and returns how many it has taken. It takes none
+   * Appends pieces until the stream holds `bytesMax`, and returns how many it has taken. It takes none
    * once the run has ended. Idempotent.
    */
-  async append(group: RobotId, parts: readonly ReportPart[], bytesMax: number): Promise<number> {
+  async append(group: RobotId, pieces: readonly ReportPiece[], bytesMax: number): Promise<number> {
     const { keys, id = "" } = this.#attempt;
-    const values = parts.flatMap((each) => {
-      const { round, part, partCount, generation, firstRound, isLate, reports } = each;
-      return [round, part, partCount, generation, firstRound, Number(isLate), reports];
+    const values = pieces.flatMap((each) => {
+      const { round, piece, pieceCount, generation, firstRound, isLate, reports } = each;
+      return [round, piece, pieceCount, generation, firstRound, Number(isLate), reports];
     });
     const args = [id, bytesMax, ...values];
     return Number(await this.#attempt.eval(APPEND_SCRIPT, [keys.reports(group)], args));
   }
 
   /**
-   * Returns the next parts of each group, or `undefined` if the run has ended. It deletes what earlier
+   * Returns the next pieces of each group, or `undefined` if the run has ended. It deletes what earlier
    * calls have returned, so an attempt can have only one reader.
    */
-  async read(groups: readonly RobotId[]): Promise<ReportPart[][] | undefined> {
+  async read(groups: readonly RobotId[]): Promise<ReportPiece[][] | undefined> {
     const { keys, id = "" } = this.#attempt;
     const batches = (await this.#attempt.eval(
       READ_SCRIPT,
@@ -130,7 +130,7 @@ export class ReportStreams {
     )) as ReportEntry[][] | null;
     return batches?.map((entries, i) => {
       if (entries.length > 0) this.#cursors.set(groups[i]!, entries.at(-1)![0]);
-      return entries.map(decodePart);
+      return entries.map(decodePiece);
     });
   }
 
@@ -144,13 +144,13 @@ export class ReportStreams {
 
 type ReportEntry = [id: string, fields: string[]];
 
-function decodePart([id, fields]: ReportEntry): ReportPart {
-  const [round = 0, part = 0] = id.split("-").map(Number);
+function decodePiece([id, fields]: ReportEntry): ReportPiece {
+  const [round = 0, piece = 0] = id.split("-").map(Number);
   const field = (name: string): string => fields[fields.indexOf(name) + 1]!;
   return {
     round,
-    part,
-    partCount: Number(field("parts")),
+    piece,
+    pieceCount: Number(field("pieces")),
     generation: Number(field("generation")),
     firstRound: Number(field("firstRound")),
     isLate: field("late") === "1",

@@ -10,18 +10,18 @@ import { sleep } from "../../../lib/platform/deadline.ts";
 import { lastObservedRound, nextObservedRound } from "../../protocols/choice.ts";
 import { ignoreOutage } from "../../redis/errors.ts";
 import {
-  partBytes,
+  pieceBytes,
   REPORT_BATCH_BYTES,
   reportBacklogBytesMax,
-  type ReportPart,
+  type ReportPiece,
 } from "../../redis/report_streams.ts";
 import type { GroupContext } from "../context.ts";
 import type { GroupMembers } from "../group_members.ts";
 import type { Part } from "../part.ts";
 import type { RobotInstance } from "../robot_instance.ts";
 
-/** A part ends after this many characters, so that a large round needs no large command. */
-const PART_CHARS = 32 * 1024;
+/** A piece ends after this many characters, so that a large round needs no large command. */
+const PIECE_CHARS = 32 * 1024;
 
 /** A process that takes its reports later than this was paused or overloaded, and its round is marked. */
 const LATE_MS_MAX = 1000;
@@ -37,8 +37,8 @@ export class RoundReporter implements Part {
   readonly #members: GroupMembers;
   readonly #onError: (error: unknown) => void;
   readonly #bytesMax: number;
-  /** The parts that Redis has not taken yet. */
-  readonly #queue: ReportPart[] = [];
+  /** The pieces that Redis has not taken yet. */
+  readonly #queue: ReportPiece[] = [];
   #queuedBytes = 0;
   /** The last round that is being sent, or has been. It must stay whole. */
   #sendingRound = -1;
@@ -89,7 +89,7 @@ export class RoundReporter implements Part {
     const nowMs = monotonicNowMs();
     if (nowMs < dueAtMs) return;
     const { protocol, gossipMs } = this.#context.run.config;
-    const parts = encodeReports(this.#members.robots, dueAtMs);
+    const pieces = encodeReports(this.#members.robots, dueAtMs);
     // A report that throws ends the run.
     if (this.#isClosed) return;
     // All due rounds get the same reports, so they are as old as the first of those rounds.
@@ -105,7 +105,7 @@ export class RoundReporter implements Part {
       // Round 0 precedes all gossip, however long the robots take to start. Gossip goes on during a
       // rest, so after half an interval, the reports resemble those of the next round.
       const isLate = (round > 0 && ageMs > LATE_MS_MAX) || dueAtMs - atMs > gossipMs / 2;
-      this.#enqueue(round, parts, isLate);
+      this.#enqueue(round, pieces, isLate);
     }
     this.#nextRound = round;
     const endMs = monotonicNowMs();
@@ -127,20 +127,20 @@ export class RoundReporter implements Part {
     this.#timer = setTimeout(() => this.#schedule(), Math.max(1, Math.ceil(waitMs)));
   }
 
-  #enqueue(round: number, parts: readonly string[], isLate: boolean): void {
+  #enqueue(round: number, pieces: readonly string[], isLate: boolean): void {
     this.#makeRoom();
     const { generation } = this.#context;
     const header = {
       round,
       generation,
       isLate,
-      partCount: parts.length,
+      pieceCount: pieces.length,
       firstRound: this.#firstRound,
     };
-    for (const [i, reports] of parts.entries()) {
-      const part = { ...header, part: i + 1, reports };
-      this.#queue.push(part);
-      this.#queuedBytes += partBytes(part);
+    for (const [i, reports] of pieces.entries()) {
+      const piece = { ...header, piece: i + 1, reports };
+      this.#queue.push(piece);
+      this.#queuedBytes += pieceBytes(piece);
     }
     this.#sending ??= this.#send().catch(this.#onError);
   }
@@ -150,14 +150,14 @@ export class RoundReporter implements Part {
     while (this.#queuedBytes > this.#bytesMax) {
       const index = this.#queue.findIndex(({ round }) => round > this.#sendingRound);
       if (index < 0) return;
-      this.#remove(index, this.#queue[index]!.partCount);
+      this.#remove(index, this.#queue[index]!.pieceCount);
       if (!this.#hasDropped) this.#context.reporter.record("warning", { reason: DROPPED });
       this.#hasDropped = true;
     }
   }
 
   #remove(index: number, count: number): void {
-    for (const part of this.#queue.splice(index, count)) this.#queuedBytes -= partBytes(part);
+    for (const piece of this.#queue.splice(index, count)) this.#queuedBytes -= pieceBytes(piece);
   }
 
   async #send(): Promise<void> {
@@ -165,7 +165,7 @@ export class RoundReporter implements Part {
     while (this.#queue.length > 0) {
       let count = 0;
       for (let bytes = 0; bytes < REPORT_BATCH_BYTES && count < this.#queue.length; count++)
-        bytes += partBytes(this.#queue[count]!);
+        bytes += pieceBytes(this.#queue[count]!);
       const batch = this.#queue.slice(0, count);
       this.#sendingRound = batch.at(-1)!.round;
       const accepted = await store.reports.append(group, batch, this.#bytesMax).catch(ignoreOutage);
@@ -180,18 +180,18 @@ export class RoundReporter implements Part {
 
 /** Encodes the reports of the robots that are up as one or more JSON objects, by robot number. */
 function encodeReports(robots: readonly RobotInstance[], atMs: number): string[] {
-  const parts: string[] = [];
+  const pieces: string[] = [];
   let members: string[] = [];
   let chars = 0;
   for (const robot of robots) {
     if (!robot.isUp) continue;
-    if (chars >= PART_CHARS) {
-      parts.push(`{${members.join()}}`);
+    if (chars >= PIECE_CHARS) {
+      pieces.push(`{${members.join()}}`);
       members = [];
       chars = 0;
     }
     members.push(`"${numberOf(robot.id)}":${JSON.stringify(robot.report(atMs))}`);
     chars += members.at(-1)!.length;
   }
-  return [...parts, `{${members.join()}}`];
+  return [...pieces, `{${members.join()}}`];
 }

@@ -3,17 +3,17 @@ import { expect, test } from "vitest";
 
 import { RoundAssembler } from "../../../coordinator/observer/round_assembler.ts";
 import { robotName } from "../../../lib/ids.ts";
-import type { ReportPart } from "../../../robots/redis/report_streams.ts";
+import type { ReportPiece } from "../../../robots/redis/report_streams.ts";
 
 const R1 = robotName(0);
 
 /** Creates an assembler for one process and rounds of 100 ms. A report is the number of its round. */
 function setUp(endMs = Infinity) {
   const assembler = new RoundAssembler(new Map([[R1, endMs]]), 100, 99);
-  const header = { part: 1, partCount: 1, generation: 1, firstRound: 0, isLate: false };
+  const header = { piece: 1, pieceCount: 1, generation: 1, firstRound: 0, isLate: false };
   return {
     assembler,
-    report: (round: number, fields?: Partial<ReportPart>) =>
+    report: (round: number, fields?: Partial<ReportPiece>) =>
       assembler.add(R1, [{ ...header, round, reports: String(round), ...fields }], {
         atMs: round * 100,
         waitedMs: 0,
@@ -22,9 +22,11 @@ function setUp(endMs = Infinity) {
     /** Describes each round, with `?` after a stand-in. */
     show: (...rounds: number[]) =>
       rounds.map((round) => {
-        const parts = assembler.assemble(round)?.parts;
-        if (parts === undefined) return "wait";
-        return parts.map(({ json, isStandIn }) => (isStandIn ? `${json}?` : json)).join() || "down";
+        const pieces = assembler.assemble(round)?.pieces;
+        if (pieces === undefined) return "wait";
+        return (
+          pieces.map(({ json, isStandIn }) => (isStandIn ? `${json}?` : json)).join() || "down"
+        );
       }),
   };
 }
@@ -59,9 +61,9 @@ test("marks dropped and late rounds, and reads no further ahead than it must", (
 test("leaves a process out only between its death and its restart, and uses no half round", () => {
   const { assembler, report, show } = setUp();
   report(0);
-  report(1, { partCount: 2 });
+  report(1, { pieceCount: 2 });
   assembler.recordExit(R1, 1, 150);
-  for (const part of [1, 2]) report(4, { generation: 2, firstRound: 4, partCount: 2, part });
+  for (const piece of [1, 2]) report(4, { generation: 2, firstRound: 4, pieceCount: 2, piece });
   expect(show(1, 2, 3, 4)).toEqual(["0?", "down", "down", "4,4"]);
 });
 
