@@ -296,11 +296,12 @@ describe("an observer and a stream together", () => {
       startsPaused: true,
     };
     const t = await setUp("r1", config, source);
+    const append = vi.spyOn(t.store.reports, "append");
     const group = await t.start();
     await t.store.start(1000);
     await group.poll();
     await t.poll(8);
-    return { ...t, group };
+    return { ...t, append };
   }
 
   test("report the words that have been published by each round", async () => {
@@ -310,11 +311,10 @@ describe("an observer and a stream together", () => {
   });
 
   test("both stop when a report fails", async () => {
-    const { store, group, ends } = await startObservedStream('throw new Error("bug");');
-    await group.close();
+    const { store, ends, append } = await startObservedStream('throw new Error("bug");');
     expect(ends).toEqual([{ kind: "stopped" }]);
     expect((await store.describe())!.end).toMatchObject({ cause: "protocol-error" });
-    expect(await store.redis.exists(store.keys.reports(r1), store.keys.published)).toBe(0);
+    expect([append.mock.calls, await store.redis.exists(store.keys.published)]).toEqual([[], 0]);
   });
 });
 
