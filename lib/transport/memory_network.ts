@@ -1,6 +1,6 @@
 /**
  * An in-process network for tests, single-process clusters and benchmark baselines. Messages are
- * copied, as on a real network. Inboxes survive node restarts, as Redis streams do.
+ * copied, as on a real network. Inboxes survive node restarts.
  *
  * @module
  */

@@ -52,7 +52,7 @@ export interface SendOptions {
 export type LossReason =
   /** The receiver's inbox is full. */
   | "inbox-full"
-  /** The peer or broker is unreachable or timed out. */
+  /** The peer is unreachable or timed out. */
   | "unreachable"
   /** The local send queue is full. */
   | "outbox-full";
@@ -64,21 +64,15 @@ export type MessageSource = string;
 
 /** Callbacks through which a transport reports to its owner. */
 export interface TransportHandlers {
-  /**
-   * Called for each received message. The bytes may have been corrupted in transit.
-   *
-   * @param to The recipient, if several nodes share the transport.
-   */
-  message(bytes: Uint8Array, source: MessageSource, to?: NodeId): void;
+  /** Called for each received message. The bytes may have been corrupted in transit. */
+  message(bytes: Uint8Array, source: MessageSource): void;
   /** Called for input that is not a valid message. The transport has already discarded it. */
   malformed(evidence: Uint8Array, reason: string, source: MessageSource): void;
   /**
    * Called when the transport detects that messages sent to a node were lost. Most losses go
    * undetected.
-   *
-   * @param ids The IDs of the messages, if the transport knows them.
    */
-  lost(to: NodeId, count: number, reason: LossReason, ids?: readonly string[]): void;
+  lost(to: NodeId, count: number, reason: LossReason): void;
 }
 
 /**

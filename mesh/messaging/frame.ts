@@ -34,7 +34,7 @@ export const WINDOW_BYTES: number = 256 * 1024;
 
 /**
  * Size that each frame adds to its content. At most 256 frames then fit in a window, which leaves
- * room in a transport that limits their number, as an inbox in Redis does.
+ * room in a transport that limits their number, as `MemoryNetwork` does.
  */
 const FRAME_OVERHEAD_BYTES = 1024;
 

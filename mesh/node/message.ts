@@ -1,6 +1,6 @@
 /**
  * Mesh message framing. The first byte holds the protocol version and the message type. The version
- * is needed on transports without a handshake, such as Redis Streams.
+ * is needed on transports without a handshake, such as custom ones.
  *
  * @module
  */

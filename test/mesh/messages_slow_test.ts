@@ -370,7 +370,7 @@ describe("over a transport that does not retransmit", () => {
     }));
 });
 
-/** A network that routes by node ID, as Redis does, and lets a test decide the fate of each frame. */
+/** A network that routes by node ID and lets a test decide the fate of each frame. */
 class ScriptedNetwork {
   /** Returns the delay of each copy of an application frame. */
   delaysOf: (bytes: Uint8Array) => number[] = () => [1];

@@ -15,7 +15,7 @@ import { NumberedEntries } from "./numbered_entries.ts";
 const ORIGINS = Array.from({ length: 8 }, (_, i) => `r${String(i).padStart(3, "0")}`);
 
 /**
- * Transport limits. The maximum message size matches the Redis Streams transport. One burst can
+ * Transport limits. The maximum message size is that of every transport. One burst can
  * carry 100,000 entries.
  */
 const LIMITS: Limits = { messageBytesMax: 128 * 1024, burstMessagesMax: 64 };
