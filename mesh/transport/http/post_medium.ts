@@ -14,7 +14,7 @@ import { isOwnIp, isWildcard } from "../../../lib/platform/reachable_host.ts";
 import type { AddressLocation } from "../datagrams/address_records.ts";
 import type { DatagramMedium } from "../datagrams/datagram_transport.ts";
 import { Routes } from "../datagrams/routes.ts";
-import { Outbox, type OutboxBatch } from "../../../lib/transport/outbox.ts";
+import { Outbox } from "../../../lib/transport/outbox.ts";
 import type { TransportHandlers } from "../../../lib/transport/transport.ts";
 import type { GossipClient } from "./gossip_client.ts";
 import { connectHostOf, urlOf, withIp } from "./gossip_url.ts";
@@ -122,7 +122,7 @@ export class PostMedium implements DatagramMedium {
 
   send(to: NodeId, datagram: Uint8Array): Promise<void> {
     const address = this.#routes.of(to);
-    if (address !== this.#reply?.address) return this.#outboxOf(address).add(datagram, undefined);
+    if (address !== this.#reply?.address) return this.#outboxOf(address).add(datagram);
     this.#reply.datagrams.push(datagram);
     return SENT;
   }
@@ -173,20 +173,14 @@ export class PostMedium implements DatagramMedium {
       this.#outboxes.clear();
       this.#backoffs.clear();
     }
-    const outbox = new Outbox({
-      entryMessagesMax: Infinity,
-      entryBytesMax: Infinity,
-      deliver: (batch) => this.#post(address, batch).catch(() => {}),
-      lost: () => {},
-    });
+    const outbox = new Outbox((batch) => this.#post(address, batch).catch(() => {}));
     this.#outboxes.set(address, outbox);
     return outbox;
   }
 
-  async #post(address: string, { entries }: OutboxBatch): Promise<void> {
+  async #post(address: string, datagrams: readonly Uint8Array[]): Promise<void> {
     const { pauseMs, endMs } = this.#backoffs.get(address) ?? { pauseMs: BACKOFF_MS_MIN, endMs: 0 };
     if (this.#isClosed || monotonicNowMs() < endMs) return;
-    const datagrams = entries.flatMap(({ messages }) => messages);
     const result = await this.#client.post(address, datagrams);
     if (result.kind === "reply") {
       this.#backoffs.delete(address);

@@ -6,7 +6,7 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { Outbox, type OutboxBatch, type OutboxOptions } from "../../../lib/transport/outbox.ts";
+import { Outbox } from "../../../lib/transport/outbox.ts";
 import { randomBelow, seededRandom } from "../../../lib/random.ts";
 import { seedFor } from "../../support/runs.ts";
 
@@ -22,48 +22,40 @@ const WAITING_BYTES_MAX = 16 * 1024 * 1024;
 /** Number of messages in a full batch. */
 const BATCH_MESSAGES = 2048;
 
+type Batch = readonly Uint8Array[];
+
 interface Delivery {
-  readonly batch: OutboxBatch;
+  readonly batch: Batch;
   readonly complete: () => void;
 }
 
 /** Creates an outbox whose deliveries are completed manually by the test. */
-function fixture(limits: Partial<OutboxOptions> = {}) {
+function fixture() {
   const deliveries: Delivery[] = [];
-  const batches: OutboxBatch[] = [];
-  const losses: [number, string][] = [];
+  const batches: Batch[] = [];
   let inFlightPeak = 0;
-  const outbox = new Outbox({
-    entryMessagesMax: 64,
-    entryBytesMax: 1000,
-    deliver(batch) {
-      const { promise, resolve } = Promise.withResolvers<void>();
-      const delivery: Delivery = {
-        batch,
-        complete: () => (deliveries.splice(deliveries.indexOf(delivery), 1), resolve()),
-      };
-      deliveries.push(delivery);
-      batches.push(batch);
-      inFlightPeak = Math.max(inFlightPeak, deliveries.length);
-      return promise;
-    },
-    lost: (count, reason) => losses.push([count, reason]),
-    ...limits,
+  const outbox = new Outbox((batch) => {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const delivery: Delivery = {
+      batch,
+      complete: () => (deliveries.splice(deliveries.indexOf(delivery), 1), resolve()),
+    };
+    deliveries.push(delivery);
+    batches.push(batch);
+    inFlightPeak = Math.max(inFlightPeak, deliveries.length);
+    return promise;
   });
   const settled = new Set<string>();
   const add = (text: string): Promise<void> => {
-    const sent = outbox.add(Buffer.from(text), { id: text, kind: "summary" });
+    const sent = outbox.add(Buffer.from(text));
     return sent.then(() => void settled.add(text));
   };
-  return {
-    outbox,
-    add,
-    deliveries,
-    batches,
-    losses,
-    settled,
-    inFlightPeak: () => inFlightPeak,
+  /** Completes every delivery until the outbox is empty, and returns all messages that it has sent. */
+  const drain = async (): Promise<Uint8Array[]> => {
+    for (await nextTurn(); deliveries.length > 0; await nextTurn()) deliveries[0]!.complete();
+    return batches.splice(0).flat();
   };
+  return { outbox, add, drain, deliveries, batches, settled, inFlightPeak: () => inFlightPeak };
 }
 
 /** Waits one event loop turn. */
@@ -73,35 +65,17 @@ function nextTurn(): Promise<void> {
   });
 }
 
-function textsOf(batches: readonly OutboxBatch[]): string[] {
-  const entries = batches.flatMap((batch) => batch.entries);
-  return entries.flatMap(({ messages }) => messages.map((bytes) => Buffer.from(bytes).toString()));
+function textsOf(batches: readonly Batch[]): string[] {
+  return batches.flat().map((bytes) => Buffer.from(bytes).toString());
 }
 
-test("batches messages from one event loop turn into one stream entry", async () => {
+test("batches messages from one event loop turn", async () => {
   const { add, batches } = fixture();
   for (const text of ["a", "b", "c"]) void add(text);
   expect(batches).toEqual([]);
   await nextTurn();
   expect(batches).toHaveLength(1);
-  expect(batches[0]!.messageCount).toBe(3);
-  expect(batches[0]!.entries).toMatchObject([
-    { ids: ["a", "b", "c"], kinds: ["summary"], bytes: 3 },
-  ]);
   expect(textsOf(batches)).toEqual(["a", "b", "c"]);
-});
-
-test("records message kinds, collapsing consecutive duplicates", async () => {
-  const { outbox, batches } = fixture();
-  for (const kind of ["summary", "summary", "update", "summary"]) {
-    void outbox.add(Buffer.from("x"), { id: kind, kind });
-  }
-  void outbox.add(Buffer.from("x"), undefined);
-  await nextTurn();
-  const [entry] = batches[0]!.entries;
-  expect(entry!.kinds).toEqual(["summary", "update", "summary"]);
-  expect(entry!.ids).toHaveLength(4);
-  expect(entry!.messages).toHaveLength(5);
 });
 
 test("queues messages while two batches are in flight", async () => {
@@ -117,31 +91,13 @@ test("queues messages while two batches are in flight", async () => {
   expect(inFlightPeak()).toBe(IN_FLIGHT_MAX);
 });
 
-test("starts a new stream entry when the per-entry message limit is reached", async () => {
-  const { add, batches } = fixture({ entryMessagesMax: 3 });
-  for (let i = 0; i < 8; i++) void add(`${i}`);
-  await nextTurn();
-  expect(batches).toHaveLength(1);
-  expect(batches[0]!.entries.map(({ messages }) => messages.length)).toEqual([3, 3, 2]);
-});
-
-test("splits stream entries at the byte limit and gives an oversized message its own entry", async () => {
-  const { add, batches } = fixture({ entryBytesMax: 10 });
-  for (const size of [4, 6, 1, 25, 9, 1, 1]) void add("x".repeat(size));
-  await nextTurn();
-  expect(batches[0]!.entries.map(({ bytes }) => bytes)).toEqual([10, 1, 25, 10, 1]);
-});
-
-test("sends each message once and in order, without exceeding the size limits of a stream entry", () => {
+test("sends each message once and in order", () => {
   const bursts = fc.array(fc.array(fc.integer({ min: 0, max: 30 }), { maxLength: 20 }), {
     maxLength: 10,
   });
   return fc.assert(
-    fc.asyncProperty(bursts, fc.integer({ min: 1, max: 5 }), async (sizes, entryMessagesMax) => {
-      const { add, batches, deliveries, outbox, inFlightPeak } = fixture({
-        entryMessagesMax,
-        entryBytesMax: 40,
-      });
+    fc.asyncProperty(bursts, async (sizes) => {
+      const { add, batches, deliveries, outbox, inFlightPeak } = fixture();
       const sent: string[] = [];
       const promises: Promise<void>[] = [];
       for (const [burst, list] of sizes.entries()) {
@@ -161,14 +117,6 @@ test("sends each message once and in order, without exceeding the size limits of
       await Promise.all([closing, ...promises]);
       expect(textsOf(batches)).toEqual(sent);
       expect(inFlightPeak()).toBeLessThanOrEqual(IN_FLIGHT_MAX);
-      for (const { messages, bytes } of batches.flatMap(({ entries }) => entries)) {
-        expect(messages.length).toBeLessThanOrEqual(entryMessagesMax);
-        expect(bytes <= 40 || messages.length === 1).toBe(true);
-        expect(bytes).toBe(Buffer.concat(messages).length);
-      }
-      for (const { entries, messageCount } of batches) {
-        expect(messageCount).toBe(entries.flatMap(({ messages }) => messages).length);
-      }
     }),
     { numRuns: 50 },
   );
@@ -184,7 +132,7 @@ test("splits a large backlog into batches of bounded size", async () => {
     deliveries[0]?.complete();
   }
   expect(textsOf(batches)).toEqual(all);
-  for (const { messageCount } of batches) expect(messageCount).toBeLessThan(BATCH_MESSAGES + 64);
+  for (const { length } of batches) expect(length).toBeLessThanOrEqual(BATCH_MESSAGES);
 });
 
 test("add() resolves only after its message has been sent", async () => {
@@ -216,34 +164,25 @@ test("add() does not resolve until the batch containing the message is delivered
   expect(settled.has("left over")).toBe(false);
 });
 
-test("drops new messages and reports them as lost while the queue is full", async () => {
-  const { outbox, losses, deliveries } = fixture();
+test("drops new messages while the queue is full", async () => {
+  const { outbox, add, drain } = fixture();
   const bytes = Buffer.from("x");
-  for (let i = 0; i < WAITING_MESSAGES_MAX; i++) void outbox.add(bytes, undefined);
-  expect(losses).toEqual([]);
-  const dropped = outbox.add(bytes, undefined);
-  expect(losses).toEqual([[1, "outbox-full"]]);
-  await dropped;
-  await nextTurn();
-  expect(deliveries[0]!.batch.messageCount).toBeGreaterThanOrEqual(BATCH_MESSAGES);
-  void outbox.add(bytes, undefined);
-  expect(losses).toHaveLength(1);
+  for (let i = 0; i < WAITING_MESSAGES_MAX; i++) void outbox.add(bytes);
+  await add("dropped");
+  void add("accepted");
+  const sent = await drain();
+  expect(sent).toHaveLength(WAITING_MESSAGES_MAX + 1);
+  expect(textsOf([sent.slice(-2)])).toEqual(["x", "accepted"]);
 });
 
-test("reports a message as lost only if it would overflow the queue", async () => {
-  const { outbox, losses } = fixture();
-  void outbox.add(new Uint8Array(WAITING_BYTES_MAX - 10), undefined);
-  const dropped = outbox.add(new Uint8Array(11), undefined);
-  expect(losses).toEqual([[1, "outbox-full"]]);
-  void outbox.add(new Uint8Array(10), undefined);
-  expect(losses).toHaveLength(1);
-  void outbox.add(new Uint8Array(1), undefined);
-  expect(losses).toHaveLength(2);
-  await dropped;
+test("drops a message only if it would overflow the queue", async () => {
+  const { outbox, drain } = fixture();
+  for (const size of [WAITING_BYTES_MAX - 10, 11, 10, 1]) void outbox.add(new Uint8Array(size));
+  expect((await drain()).map(({ length }) => length)).toEqual([WAITING_BYTES_MAX - 10, 10]);
 });
 
 test("close() sends all queued messages and settles every promise", async () => {
-  const { outbox, add, deliveries, batches, settled } = fixture({ entryMessagesMax: 1 });
+  const { outbox, add, deliveries, batches, settled } = fixture();
   const all = Array.from({ length: 3 * BATCH_MESSAGES }, (_, i) => `${i}`);
   const promises = all.map(add);
   const closing = outbox.close();
@@ -283,25 +222,20 @@ test("a stalled batch does not block later batches", async () => {
 });
 
 test.each([100, 100_000])(
-  "delivers what it accepts of bursts of up to %i-byte messages",
+  "regains its capacity after bursts of up to %i-byte messages have overflowed it",
   async (bytesMax) => {
     const random = seededRandom(seedFor("bursts"));
-    const { outbox, batches, deliveries, losses } = fixture();
+    const { outbox, drain, deliveries } = fixture();
     const source = new Uint8Array(bytesMax);
-    const accepted: Uint8Array[] = [];
-    while (losses.length < 1000) {
-      for (let left = randomBelow(random, 10_000); left > 0; left--) {
-        const bytes = source.subarray(randomBelow(random, bytesMax));
-        const lossCount = losses.length;
-        void outbox.add(bytes, undefined);
-        if (losses.length === lossCount) accepted.push(bytes);
-      }
+    for (let burst = 0; burst < 30; burst++) {
+      for (let left = 7000 + randomBelow(random, 3000); left > 0; left--)
+        void outbox.add(source.subarray(randomBelow(random, bytesMax)));
       deliveries[randomBelow(random, IN_FLIGHT_MAX)]?.complete();
       await nextTurn();
     }
-    for (await nextTurn(); deliveries.length > 0; await nextTurn()) deliveries[0]!.complete();
-    const sent = batches.flatMap(({ entries }) => entries.flatMap(({ messages }) => messages));
-    expect(sent.length).toBe(accepted.length);
-    expect(sent.findIndex((bytes, index) => bytes !== accepted[index])).toBe(-1);
+    expect((await drain()).length).toBeLessThan(30 * 7000);
+    const bytes = new Uint8Array(Math.floor(WAITING_BYTES_MAX / WAITING_MESSAGES_MAX));
+    for (let i = 0; i < WAITING_MESSAGES_MAX; i++) void outbox.add(bytes);
+    expect((await drain()).length).toBe(WAITING_MESSAGES_MAX);
   },
 );
