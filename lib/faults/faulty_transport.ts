@@ -12,7 +12,6 @@ import {
   MESSAGE_BYTES_MAX,
   type MessageLabel,
   messageTooLargeError,
-  type MessageSource,
   rejectKeys,
   type SendOptions,
   type Transport,
@@ -203,11 +202,6 @@ export class FaultyTransport implements Transport {
       default:
         return outcome satisfies never;
     }
-  }
-
-  /** Tells the underlying transport to discard the received message identified by `source`. */
-  discard(source: MessageSource): Promise<void> {
-    return this.#inner.discard(source);
   }
 
   /** Drops all delayed messages and closes the underlying transport. */

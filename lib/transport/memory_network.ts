@@ -110,10 +110,6 @@ class Inbox {
     if (this.#reader === reader) this.#reader = undefined;
   }
 
-  discard(source: MessageSource): void {
-    this.#queue = this.#queue.filter((entry) => entry.source !== source);
-  }
-
   #deliverLater(): void {
     if (this.#scheduled || this.#reader === undefined || this.#queue.length === 0) return;
     this.#scheduled = true;
@@ -167,11 +163,6 @@ class MemoryTransport implements Transport {
     if (inbox !== undefined && !inbox.add(bytes)) {
       this.#reader?.handlers.lost(to, 1, "inbox-full");
     }
-    return Promise.resolve();
-  }
-
-  discard(source: MessageSource): Promise<void> {
-    this.#inboxes.get(this.self)!.discard(source);
     return Promise.resolve();
   }
 

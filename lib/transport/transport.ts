@@ -57,9 +57,7 @@ export type LossReason =
   /** The local send queue is full. */
   | "outbox-full";
 
-/**
- * A transport-specific identifier of a message's origin, accepted by {@linkcode Transport.discard}.
- */
+/** A transport-specific identifier of a message's origin, such as an address. */
 export type MessageSource = string;
 
 /** Callbacks through which a transport reports to its owner. */
@@ -92,8 +90,6 @@ export interface Transport {
    * @throws TransportClosedError after {@linkcode close}.
    */
   send(to: NodeId, bytes: Uint8Array, options?: SendOptions): Promise<void>;
-  /** Ensures that the message identified by `source` is never redelivered, even after a restart. */
-  discard(source: MessageSource): Promise<void>;
   /** Stops delivery and releases all resources. Idempotent. */
   close(): Promise<void>;
 }

@@ -5,7 +5,7 @@
  */
 import { type RobotId, robotId } from "../../lib/ids.ts";
 import type { DatagramTransport } from "../../mesh/transport/datagrams/datagram_transport.ts";
-import type { LossReason, MessageSource, Transport } from "../../lib/transport/transport.ts";
+import type { LossReason, Transport } from "../../lib/transport/transport.ts";
 
 /** A network of transports, created fresh for each test. */
 export interface Harness {
@@ -44,7 +44,6 @@ export interface Listener {
   readonly id: RobotId;
   readonly transport: Transport;
   readonly received: Uint8Array[];
-  readonly sources: MessageSource[];
   /** Returns the received messages as strings. */
   readonly texts: () => string[];
   /** Returns the number of reported losses, optionally filtered by reason. */
@@ -56,12 +55,10 @@ export async function join(harness: Harness, name: string): Promise<Listener> {
   const id = robotId(name);
   const transport = await harness.transport(id);
   const received: Uint8Array[] = [];
-  const sources: MessageSource[] = [];
   const losses = new Map<LossReason, number>();
   await transport.start({
-    message(bytes, source) {
+    message(bytes) {
       received.push(bytes);
-      sources.push(source);
     },
     malformed(_evidence, reason) {
       throw new Error(`unexpected malformed message: ${reason}`);
@@ -75,7 +72,7 @@ export async function join(harness: Harness, name: string): Promise<Listener> {
     if (reason !== undefined) return losses.get(reason) ?? 0;
     return [...losses.values()].reduce((sum, count) => sum + count, 0);
   };
-  return { id, transport, received, sources, texts, lost };
+  return { id, transport, received, texts, lost };
 }
 
 /** A message that marks the end of a test on a lossy transport. It is resent until it arrives. */

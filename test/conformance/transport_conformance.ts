@@ -218,15 +218,6 @@ function bareConformance(open: () => Promise<Harness>): void {
     expect(firstGeneration.received).toEqual([]);
   });
 
-  test("a discarded message is not redelivered when the receiver restarts", async () => {
-    await deliver(message("poison"));
-    await Promise.all(b.sources.map((source) => b.transport.discard(source)));
-    await b.transport.close();
-    b = await join(harness, "b");
-    await deliver(message("after"));
-    expect(b.texts()).toEqual(expectedMessages(harness, ["after"], b.texts()));
-  });
-
   test("bounds a stalled receiver's backlog and reports the overflow as lost", async () => {
     await b.transport.close();
     let sent = 0;

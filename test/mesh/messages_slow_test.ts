@@ -392,7 +392,6 @@ class ScriptedNetwork {
         for (const delayMs of isFrame && to === "b" ? this.delaysOf(bytes) : [1])
           this.#sim.cluster.after(delayMs, () => this.deliver(to, bytes));
       },
-      async discard() {},
       close: async () => void this.#handlers.delete(id),
     };
     const { platform } = this.#sim.host(id).spawn();

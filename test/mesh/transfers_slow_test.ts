@@ -34,7 +34,6 @@ function lossyNetwork(
     const transport: MeshTransport = {
       self: inner.self,
       start: (handlers) => inner.start(handlers),
-      discard: (source) => inner.discard(source),
       close: () => inner.close(),
       async send(to, bytes) {
         if (random() < lossRate) return;

@@ -36,7 +36,6 @@ test("nodes of different versions refuse each other on a transport without a han
           message: (bytes, from) => handlers.message(raise(bytes), from),
         }),
       send: (to, bytes) => inner.send(to, to === inner.self ? bytes : raise(bytes)),
-      discard: (source) => inner.discard(source),
       close: () => inner.close(),
     };
     const mesh = await openWithTransport(sim, { id: "new", transport, peers: ["old", "new"] });

@@ -250,7 +250,6 @@ async function observerSamples(sim: MeshSimulation): Promise<Samples> {
     self: nodeId("a"),
     async start() {},
     send: async (_, bytes) => void requests.push(hex(bytes)),
-    async discard() {},
     async close() {},
   };
   await MeshObserver.open({ transport, peers: ["b"], platform: withFixedInputs(sim, "a", 1) });
@@ -341,7 +340,6 @@ async function collectionSamples(sim: MeshSimulation): Promise<Samples> {
       const frame = bytes[0] === messages.REPLICATION ? decodeFrame(bytes.subarray(1)) : undefined;
       if (frame?.header.kind === "push") decoder.add(frame.page);
     },
-    async discard() {},
     async close() {},
   };
   const mesh = await Mesh.open({ transport, platform: withFixedInputs(sim, "a", 1) });

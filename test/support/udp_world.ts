@@ -124,7 +124,6 @@ export class UdpWorld {
         });
         return Promise.resolve();
       },
-      discard: () => Promise.resolve(),
       close: () => Promise.resolve(),
     };
   }

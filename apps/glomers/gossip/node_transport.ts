@@ -102,11 +102,6 @@ export class NodeTransport implements Transport {
     return Promise.resolve();
   }
 
-  /** Does nothing: this transport never stores or redelivers messages. */
-  discard(): Promise<void> {
-    return Promise.resolve();
-  }
-
   close(): Promise<void> {
     this.#isClosed = true;
     this.#handlers = undefined;

@@ -250,11 +250,6 @@ export class DatagramTransport implements Transport {
     return this.#endpoint.send(to, bytes, options) ?? SENT;
   }
 
-  /** Does nothing: messages are never redelivered after a restart. */
-  discard(): Promise<void> {
-    return Promise.resolve();
-  }
-
   /**
    * Validates an address without using the network.
    *

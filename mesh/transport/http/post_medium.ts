@@ -148,11 +148,6 @@ export class PostMedium implements DatagramMedium {
     return reply.datagrams;
   }
 
-  /** Does nothing: this medium never redelivers datagrams. */
-  discard(): Promise<void> {
-    return SENT;
-  }
-
   async close(): Promise<void> {
     this.#handlers = undefined;
     const sent = Promise.all([...this.#outboxes.values()].map((outbox) => outbox.close()));

@@ -136,11 +136,6 @@ export class DatagramSocket implements DatagramMedium {
     };
   }
 
-  /** Does nothing: a socket never redelivers datagrams. */
-  discard(): Promise<void> {
-    return SENT;
-  }
-
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;

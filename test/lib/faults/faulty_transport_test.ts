@@ -33,7 +33,6 @@ const LABEL: MessageLabel = { id: "a-1-1", kind: "summary" };
 class StubTransport implements Transport {
   readonly self = A;
   readonly sent: { to: RobotId; bytes: Uint8Array; label: MessageLabel | undefined }[] = [];
-  readonly discarded: string[] = [];
   reply: Promise<void> = Promise.resolve();
   closed = false;
   handlers: TransportHandlers | undefined;
@@ -45,11 +44,6 @@ class StubTransport implements Transport {
 
   send(to: RobotId, bytes: Uint8Array, options?: SendOptions): Promise<void> {
     this.sent.push({ to, bytes, label: options?.label });
-    return this.reply;
-  }
-
-  discard(source: string): Promise<void> {
-    this.discarded.push(source);
     return this.reply;
   }
 
@@ -106,12 +100,10 @@ describe("pass-through", () => {
     expect(inner.sent[0]!.bytes).toBe(BYTES);
   });
 
-  test("delegates start(), discard() and the `self` property to the inner transport", async () => {
+  test("delegates start() and the `self` property to the inner transport", () => {
     const transport = createTransport();
     expect(transport.self).toBe(A);
     expect(inner.handlers).toBeDefined();
-    await transport.discard("5-0");
-    expect(inner.discarded).toEqual(["5-0"]);
   });
 });
 

@@ -133,17 +133,6 @@ test("closing a robot's old transport does not affect its new one", () => {
   expect(received).toBe(1);
 });
 
-test("discard() removes a queued message", async () => {
-  const received: number[] = [];
-  const b = open(B, (bytes) => {
-    received.push(bytes[0]!);
-    void b.discard("2");
-  });
-  for (let i = 1; i <= 3; i++) void a.send(B, Uint8Array.of(i));
-  runDeliveries();
-  expect(received).toEqual([1, 3]);
-});
-
 test("continues with the next message after a handler throws", () => {
   const received: number[] = [];
   open(B, (bytes) => {
