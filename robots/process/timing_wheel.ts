@@ -20,6 +20,12 @@ import {
 } from "../transport/stream_entry.ts";
 import type { GroupContext } from "./context.ts";
 
+/**
+ * The time, and the index of the slot, of messages that wait for no timer. They leave together once
+ * the event loop has handled its current input, such as a tick or one read of the inbox.
+ */
+export const NOW = -Infinity;
+
 /** Delayed messages allowed per robot in a large group: about two seconds of its traffic. */
 const HELD_MESSAGES_PER_ROBOT = 64;
 const HELD_MS = 2000;
@@ -184,14 +190,15 @@ export class TimingWheel<Departure> {
   }
 
   #addSlot(index: number): Slot<Departure> {
-    const dueAtMs = this.#context.run.startedAtMs + index * this.#slotMs;
-    const waitMs = dueAtMs - monotonicNowMs();
+    const nowMs = monotonicNowMs();
+    const dueAtMs = index === NOW ? nowMs : this.#context.run.startedAtMs + index * this.#slotMs;
+    const expire = (): void => this.#expire(index, slot);
     const slot: Slot<Departure> = {
       departures: new Map(),
       entries: new Map(),
       dueAtMs,
-      isImminent: waitMs <= IMMINENT_MS,
-      cancel: callAfter(waitMs, () => this.#expire(index, slot)),
+      isImminent: dueAtMs - nowMs <= IMMINENT_MS,
+      cancel: index === NOW ? callSoon(expire) : callAfter(dueAtMs - nowMs, expire),
     };
     this.#slots.set(index, slot);
     return slot;
@@ -271,6 +278,12 @@ class PendingEntry {
     const ids = labels.map(({ id }) => id).join(" ");
     return { count, text, kinds: kinds.join(" "), ids, body };
   }
+}
+
+/** Schedules a call for this turn of the event loop, and returns a function that cancels it. */
+function callSoon(callback: () => void): () => void {
+  const immediate = setImmediate(callback);
+  return () => clearImmediate(immediate);
 }
 
 /** Starts a timer, and returns a function that cancels it. */
