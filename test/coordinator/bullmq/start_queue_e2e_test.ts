@@ -4,9 +4,10 @@
  *
  * @module
  */
+import { Queue, Worker } from "bullmq";
 import { Redis } from "ioredis";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { runKeys } from "../../../robots/redis/keys.ts";
+import { runKeys, START_QUEUE } from "../../../robots/redis/keys.ts";
 import {
   StartQueue,
   StartWorker,
@@ -31,8 +32,17 @@ function fixture(url = redisUrl()) {
   };
   const queue = new StartQueue(options);
   onTestFinished(() => queue.close());
+  const bull = { prefix: options.prefix, connection: { url } };
   return {
     queue,
+    /** Options for BullMQ's own classes. */
+    bull,
+    /** Opens the same queue with BullMQ's own class. */
+    inspect: () => {
+      const plain = new Queue(START_QUEUE, bull).on("error", () => {});
+      onTestFinished(() => plain.close());
+      return plain;
+    },
     /** Starts a worker and records which robots it is asked to start. */
     host: (ensure: Ensure = () => "started") => {
       const requested: RobotId[] = [];
@@ -129,6 +139,54 @@ test("accepts a new job for a robot after its previous job failed", async () => 
   });
   expect(requested.length).toBeGreaterThanOrEqual(3);
 });
+
+test.for(["started", "running", "ended", "error"] as const)(
+  "accepts the first request after a job with the outcome %s",
+  async (outcome) => {
+    const { queue, host, inspect } = fixture();
+    const plain = inspect();
+    await queue.ensure(requests(R1));
+    const { requested } = host(() =>
+      outcome === "error" ? Promise.reject(new Error("cannot spawn")) : outcome,
+    );
+    await eventually(async () => requested.length > 0 && (await plain.getActiveCount()) === 0);
+    await queue.ensure(requests(R1));
+    await expect.poll(() => requested, { timeout: BOUNDED_MS }).toEqual([R1, R1]);
+  },
+);
+
+test("adds no job for a robot whose job was declined or is still active", async () => {
+  const { queue, host, inspect } = fixture();
+  const finish = Promise.withResolvers<StartOutcome>();
+  await queue.ensure(requests(R1, R2));
+  const { requested } = host((robot) => (robot === R1 ? finish.promise : "full"));
+  const plain = inspect();
+  await eventually(async () => requested.includes(R2) && (await plain.getWaitingCount()) === 1);
+  for (let i = 0; i < 3; i++) await queue.ensure(requests(R1, R2));
+  expect(await plain.getJobCountByTypes("waiting", "active")).toBe(2);
+  finish.resolve("started");
+});
+
+test.for(["completed", "failed", "evicted"] as const)(
+  "accepts a repeated request after a job was %s without releasing its key",
+  async (fate) => {
+    const { queue, host, bull, inspect } = fixture();
+    await queue.ensure(requests(R1));
+    const other = new Worker(START_QUEUE, null, bull);
+    onTestFinished(() => other.close());
+    const job = await other.getNextJob("token");
+    if (fate === "failed") await job.moveToFailed(new Error("stalled too often"), "token", false);
+    else await job.moveToCompleted("started", "token", false);
+    const plain = inspect();
+    if (fate === "evicted")
+      await (await openRedis()).del(plain.toKey(job.id!), plain.toKey("completed"));
+    // If BullMQ starts to release a key that has an expiry, the queue no longer has to.
+    expect(await plain.getDeduplicationJobId(R1)).toBe(job.id);
+    for (let i = 0; i < 3; i++) await queue.ensure(requests(R1));
+    const { requested } = host();
+    await eventually(() => requested.length === 1);
+  },
+);
 
 test("reassigns a job to another host if the original worker dies", async () => {
   const { queue, host } = fixture();
