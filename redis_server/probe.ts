@@ -14,6 +14,7 @@ import {
   RedisRejectedError,
   RedisStalledError,
 } from "../robots/redis/errors.ts";
+import { socketOf } from "../robots/redis/library_patches.ts";
 import { tlsOptions, withServerName } from "../robots/redis/tls.ts";
 import {
   type RedisEndpoint,
@@ -114,7 +115,7 @@ export class Prober {
     let isStalled = false;
     const timer = setTimeout(() => {
       // The kernel accepts connections for a frozen server, but not for a wrong address.
-      isStalled = redis.stream !== undefined && !redis.stream.connecting;
+      isStalled = socketOf(redis)?.connecting === false;
       reject(new ProbeError("silent", `no response within ${formatDuration(this.#timeoutMs)}`));
     }, this.#timeoutMs);
     try {

@@ -10,13 +10,14 @@
  *
  * @module
  */
-import { type Job, Queue, Worker } from "bullmq";
+import { Queue, Worker } from "bullmq";
 import type { RedisClient } from "../../robots/redis/client.ts";
 import { isProgramError } from "../../lib/errors.ts";
 import { withDeadline } from "../../lib/platform/deadline.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
 import { close, connect } from "../../robots/redis/connect.ts";
+import { dueTimeMs } from "../../robots/redis/library_patches.ts";
 
 /** Shortest tick interval that BullMQ can sustain, since each job takes a few round trips. */
 export const BULLMQ_PERIOD_MS_MIN = 10;
@@ -294,12 +295,4 @@ function connectClients(
   queue.on("error", onError);
   worker.on("error", onError);
   return { queue, worker, redis };
-}
-
-/**
- * Returns a job's scheduled time. Reads `job.opts.delay` because BullMQ resets `job.delay` to 0
- * before the job runs.
- */
-function dueTimeMs(job: Job): number {
-  return job.timestamp + (job.opts.delay ?? 0);
 }

@@ -14,6 +14,7 @@ import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
 import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { explainError, ignoreOutage, rejectionReason } from "../../robots/redis/errors.ts";
+import { isLost } from "../../robots/redis/library_patches.ts";
 import { EXPERIMENT_QUEUE_PREFIX } from "../../robots/redis/keys.ts";
 import { readCodeHash } from "../experiment/code_hash.ts";
 import { usableMemoryBytes } from "../sweep/plan.ts";
@@ -28,7 +29,6 @@ import {
   ANNOUNCE_INTERVAL_MS,
   CLEANUP_TIMEOUT_MS,
   type ExperimentAnnouncement,
-  isLost,
   parseWith,
   QueueStore,
   runRequest,

@@ -243,14 +243,6 @@ export function decodeSettings(json: string): QueuedSettings {
   return { coverage, simulations };
 }
 
-/**
- * Checks whether Redis has lost a job's data, for example by evicting it. The job's ID stays in the
- * queue, and BullMQ then creates an empty job for it, which has no name.
- */
-export function isLost(job: Job): boolean {
-  return !job.name;
-}
-
 /** Validates a value from Redis. @throws Error that names the first invalid field. */
 export function parseWith<T>(schema: z.ZodType<T>, value: unknown): T {
   const result = schema.safeParse(value);

@@ -6,7 +6,8 @@
  */
 import { isNodeId, type RobotId } from "../../lib/ids.ts";
 import type { RedisClient } from "./client.ts";
-import { controlKeys, KEY_TTL_MS, type KeyPlacement, queueKeys, type RunKeys } from "./keys.ts";
+import { controlKeys, KEY_TTL_MS, type KeyPlacement, type RunKeys } from "./keys.ts";
+import { queueKeys } from "./library_patches.ts";
 import { execAll, execEach } from "./pipeline.ts";
 import { groupNames, groupOf } from "./robot_groups.ts";
 import { decodeRunConfig } from "./stored_json.ts";

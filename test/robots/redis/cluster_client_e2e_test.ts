@@ -76,6 +76,22 @@ test("a connection that closes during resharding causes no unhandled rejection",
   expect(onUnhandled).not.toHaveBeenCalled();
 });
 
+test("plain ioredis still leaves the rejection of ASKING unhandled, so it needs the patch", async () => {
+  const cluster = await startCluster();
+  const redis = new Cluster([{ host: "127.0.0.1", port: cluster.shardOf("a").primary.port }]);
+  onTestFinished(() => redis.disconnect());
+  await Promise.all([redis.get("a"), redis.get("b")]);
+  await redirectToPausedNode(cluster);
+  // The reply records any attempt to handle it. A real rejection would fail the test run.
+  const onUse = vi.fn<() => void>();
+  const reply = new Proxy(Promise.resolve("OK" as const), { get: () => (onUse(), () => {}) });
+  let calls = 0;
+  primaryOf(redis, "b").asking = () => (calls++, reply);
+  redis.get("a").catch(() => {});
+  await eventually(() => calls > 0);
+  expect(onUse).not.toHaveBeenCalled();
+});
+
 test("close() rejects a command whose redirection arrives while the client is closing", async () => {
   const { cluster, redis } = await connectToCluster();
   await Promise.all((redis as Cluster).nodes().map((node) => node.ping()));
