@@ -33,12 +33,14 @@ export function fairShares(hosts: readonly HostLoad[], robots: number): Map<stri
     (a, b) => (a.arrival ?? 0) - (b.arrival ?? 0) || (a.id < b.id ? -1 : 1),
   );
   const shares = new Map(sorted.map(({ id }) => [id, 0]));
-  const preferred = sorted.map(({ id, capacity, provenCapacity = capacity }) => ({
-    id,
-    capacity: provenCapacity,
-  }));
+  const preferred = sorted.map((host) => ({ id: host.id, capacity: roomOf(host) }));
   fill(shares, sorted, fill(shares, preferred, robots));
   return shares;
+}
+
+/** Returns the number of robots that a host can be trusted with. */
+export function roomOf({ capacity, provenCapacity = capacity }: HostLoad): number {
+  return provenCapacity;
 }
 
 /** Adds `robots` to the smallest shares, and returns the number for which there is no room. */
