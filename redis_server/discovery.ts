@@ -1,6 +1,6 @@
 /**
- * Finds the primaries of a Redis Cluster or Sentinel deployment. Error messages start with "the
- * server", by which `explainFailure` recognizes them.
+ * Finds the primaries of a Redis Cluster or Sentinel deployment. `explainFailure` turns a
+ * `ProbeError` from here into a message for the user, according to its `kind`.
  *
  * @module
  */
@@ -17,7 +17,7 @@ const MODE_ADVICE: Readonly<Record<string, string>> = {
   sentinel: "use a URL that ends in ?sentinel=NAME, with the name of the monitored primary",
 };
 
-/** @throws Error if the server runs in a known mode other than `expected`. */
+/** @throws ProbeError if the server runs in a known mode other than `expected`. */
 export function requireMode({ mode }: RedisInfo, expected: RedisTopology["kind"]): void {
   const advice = MODE_ADVICE[mode];
   if (mode === expected || advice === undefined) return;
@@ -27,7 +27,7 @@ export function requireMode({ mode }: RedisInfo, expected: RedisTopology["kind"]
 /**
  * Asks a cluster node for the primaries that own hash slots.
  *
- * @throws Error if the server is not part of a working cluster.
+ * @throws ProbeError if the server is not part of a working cluster.
  */
 export async function clusterPrimaries(node: Redis, info: RedisInfo): Promise<RedisEndpoint[]> {
   requireMode(info, "cluster");
@@ -61,7 +61,7 @@ export async function clusterNodes(node: Redis): Promise<RedisEndpoint[]> {
 /**
  * Asks a Sentinel for the current address of the primary `name`.
  *
- * @throws Error if the server is not a Sentinel that monitors `name`.
+ * @throws ProbeError if the server is not a Sentinel that monitors `name`.
  */
 export async function sentinelPrimary(
   sentinel: Redis,

@@ -379,7 +379,7 @@ export class SecretGoal implements RunGoal {
   }
 
   /**
-   * Records the time at which the nodes converge, and stops the simulation once its end condition
+   * Records the time at which the robots converge, and stops the simulation once its end condition
    * is met.
    */
   #checkCompletion(): void {
