@@ -20,8 +20,8 @@ export class RetryUntil {
   readonly #endMs: number;
   readonly #onWait: (reason: string, isLong: boolean) => void;
   readonly #longAtMs = performance.now() + LONG_WAIT_MS;
+  readonly #stopping = new AbortController();
   #isLong = false;
-  #isStopped = false;
   #lastReason: string | undefined;
   #wake = (): void => {};
 
@@ -34,8 +34,13 @@ export class RetryUntil {
     this.#onWait = onWait;
   }
 
+  /** Aborted when the loop is stopped. */
+  get signal(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
   get isStopped(): boolean {
-    return this.#isStopped;
+    return this.signal.aborted;
   }
 
   /** Whether the deadline would pass before another attempt. */
@@ -44,7 +49,7 @@ export class RetryUntil {
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#stopping.abort();
     this.#wake();
   }
 
@@ -53,7 +58,7 @@ export class RetryUntil {
     const isLong = performance.now() >= this.#longAtMs;
     if (reason !== this.#lastReason || isLong !== this.#isLong) this.#onWait(reason, isLong);
     [this.#lastReason, this.#isLong] = [reason, isLong];
-    if (this.#isStopped) return;
+    if (this.isStopped) return;
     await new Promise<void>((resolve) => {
       const timer = setTimeout(resolve, RETRY_DELAY_MS);
       this.#wake = () => {
@@ -69,14 +74,14 @@ export class RetryUntil {
    * past the deadline.
    */
   async untilDone<T>(attempt: () => Promise<T>): Promise<T | undefined> {
-    while (!this.#isStopped) {
+    while (!this.isStopped) {
       try {
         return await outlastOutage(attempt, {
-          isCanceled: () => this.#isStopped,
+          signal: this.signal,
           onWait: (reason) => this.#onWait(reason, true),
         });
       } catch (error) {
-        if (this.#isStopped) break;
+        if (this.isStopped) break;
         const isUsageError =
           error instanceof UserError &&
           error.exitCode === 2 &&

@@ -52,11 +52,11 @@ export async function leaveAttempt(
 
 async function waitForCoordinator(
   store: RunStore,
-  { isCanceled, onWait, onContact }: LeaveOptions,
+  { signal, onWait, onContact }: LeaveOptions,
 ): Promise<Answer> {
   const startedAtMs = monotonicNowMs();
   const timeout = formatDuration(ACKNOWLEDGMENT_TIMEOUT_MS);
-  for (let isExplained = false; !isCanceled(); await sleep(POLL_MS)) {
+  for (let isExplained = false; !signal.aborted; await sleep(POLL_MS)) {
     const waitedMs = monotonicNowMs() - startedAtMs;
     try {
       const run = await store.describeLatest();

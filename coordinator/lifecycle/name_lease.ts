@@ -79,13 +79,7 @@ export class NameLease {
     await close(this.#client);
   }
 
-  async #acquire({
-    settings,
-    again,
-    waitMs = 0,
-    isCanceled,
-    onWait,
-  }: NameLeaseOptions): Promise<void> {
+  async #acquire({ settings, again, waitMs = 0, signal, onWait }: NameLeaseOptions): Promise<void> {
     const { run } = settings;
     const previous = await findUnfinishedRun(this.#store, settings.dir);
     const canAttach = previous && conflictingSettings(settings, previous.config).length === 0;
@@ -95,11 +89,11 @@ export class NameLease {
       await this.#leases.holders([COORDINATOR], { limitsTtl: true });
       return false;
     };
-    const taking = pollUntil(timeoutMs, take, (isTaken) => isTaken || isCanceled?.() === true);
+    const taking = pollUntil(timeoutMs, take, (isTaken) => isTaken || signal?.aborted === true);
     const isAcquired = await explainIfSlow(taking, () => {
       if (timeoutMs > 0) onWait?.(`waiting for the previous coordinator of ${run} to stop`);
     });
-    if (isCanceled?.()) throw new UserError(`did not start or attach to run ${run}`);
+    if (signal?.aborted) throw new UserError(`did not start or attach to run ${run}`);
     if (!isAcquired) {
       const holders = await this.#leases.holders([COORDINATOR]);
       throw new UserError(

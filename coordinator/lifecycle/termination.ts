@@ -12,9 +12,9 @@ import type { CoordinatorStore } from "./coordinator_store.ts";
 /** The outcome of a run, which all of its attempts share. The loss of an attempt is no outcome. */
 export class Termination {
   readonly #onWait: (message: string) => void;
+  readonly #waits = new AbortController();
   #end: RunEnd | undefined;
   #isDetaching = false;
-  #skipsWaits = false;
 
   /** @param onWait Receives a message for the user when a wait for Redis begins. */
   constructor(onWait: (message: string) => void) {
@@ -33,29 +33,32 @@ export class Termination {
 
   /** Whether to stop waiting for Redis, because the user wants to leave or waiting has failed. */
   get skipsWaits(): boolean {
-    return this.#skipsWaits;
+    return this.signal.aborted;
+  }
+
+  /** Aborted once {@linkcode skipsWaits} is true. */
+  get signal(): AbortSignal {
+    return this.#waits.signal;
   }
 
   /** Sets the outcome, unless there is one. */
   settle(end: RunEnd, { skipsWaits = false } = {}): void {
     this.#end ??= end;
-    this.#skipsWaits ||= skipsWaits;
+    if (skipsWaits) this.#waits.abort();
   }
 
   /** Leaves the run to a replacement, which reports the outcome even if there already is one. */
   detach(): void {
-    this.#isDetaching = this.#skipsWaits = true;
+    this.#isDetaching = true;
+    this.#waits.abort();
   }
 
   /** Repeats an idempotent step while Redis is unavailable. Once one has failed, no other waits. */
   readonly retry = async <T>(step: () => Promise<T>): Promise<T> => {
     try {
-      return await outlastOutage(step, {
-        isCanceled: () => this.#skipsWaits,
-        onWait: this.#onWait,
-      });
+      return await outlastOutage(step, { signal: this.signal, onWait: this.#onWait });
     } catch (error) {
-      if (!(error instanceof AttemptOverError)) this.#skipsWaits = true;
+      if (!(error instanceof AttemptOverError)) this.#waits.abort();
       throw error;
     }
   };

@@ -17,9 +17,10 @@ async function leave(cause: RunEnd["cause"]) {
   const notes: string[] = [];
   let polls = 0;
   let hasLeft = false;
-  onTestFinished(() => void (hasLeft = true));
+  const finished = new AbortController();
+  onTestFinished(() => finished.abort());
   const answer = leaveAttempt(store, (await store.describe())!.config, {
-    isCanceled: () => hasLeft,
+    signal: finished.signal,
     onWait: (note) => notes.push(note),
     onContact: () => polls++,
   }).finally(() => (hasLeft = true));

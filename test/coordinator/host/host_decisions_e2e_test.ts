@@ -173,7 +173,7 @@ describe("joining a run", () => {
   test("outlasts an outage, and is registered once it has started", async () => {
     const { host, logged, heartbeat } = await setUp();
     vi.spyOn(host.store, "describe").mockRejectedValueOnce(new Error("timed out"));
-    await host.start(() => false);
+    await host.start(new AbortController().signal);
     expect(logged("host-waiting")).toContainEqual(
       expect.objectContaining({ reason: "Redis is not responding; waiting up to 30 s" }),
     );
@@ -183,7 +183,7 @@ describe("joining a run", () => {
   test("does not wait for Redis if the start is canceled", async () => {
     const { host } = await setUp();
     vi.spyOn(host.store, "describe").mockRejectedValueOnce(new Error("timed out"));
-    await expect(host.start(() => true)).rejects.toThrow("Redis is not responding");
+    await expect(host.start(AbortSignal.abort())).rejects.toThrow("Redis is not responding");
   });
 
   test("refuses a plan with pauses on Windows", async () => {

@@ -30,7 +30,7 @@ test.each([
   const startMs = performance.now();
   const onWait = vi.fn<() => void>();
   const failure = outlastOutage(() => Promise.reject(cause), {
-    isCanceled: () => isCanceled,
+    ...(isCanceled && { signal: AbortSignal.abort() }),
     onWait,
   }).catch((thrown: Error) => thrown.message);
   await vi.runAllTimersAsync();
