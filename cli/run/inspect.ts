@@ -27,6 +27,7 @@ import type { StreamEntry } from "../../robots/transport/stream_entry.ts";
 import { robotId, integerInRange } from "../shared/values.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { printable, printableJson } from "../../ui/terminal/printable.ts";
+import { hasWords } from "../../robots/protocols/choice.ts";
 
 const STREAMS = ["events", "quarantine", "inbox", "all"] as const;
 
@@ -115,7 +116,7 @@ async function sourcesOf({ store, description }: OpenRun, flags: Flags): Promise
   if (isSelected("events"))
     sources.push({
       key: keys.events,
-      record: (entry) => eventRecord(entry, !description.config.protocol.isObserved),
+      record: (entry) => eventRecord(entry, hasWords(description.config)),
     });
   if (isSelected("quarantine")) sources.push({ key: keys.quarantine, record: quarantineRecord });
   if (isSelected("inbox")) {

@@ -16,7 +16,7 @@ import {
   parseSeeds,
   describeSeeds,
 } from "../../lib/simulation/seeds.ts";
-import { hasWinner } from "../../robots/protocols/choice.ts";
+import { hasWinner, hasWords } from "../../robots/protocols/choice.ts";
 import { redactRedisUrl } from "../../robots/redis/url.ts";
 import {
   checkSettings,
@@ -102,7 +102,7 @@ export function planExperiment(given: SettingLists, options: ExperimentOptions):
       robots: base.robots,
       protocol: SETTINGS.protocol.default,
       topology: SETTINGS.topology.default,
-      ...(!isObserved && { words: base.words, copies: base.copies }),
+      ...(hasWords(base) && { words: base.words, copies: base.copies }),
       ...Object.fromEntries(axes.map((axis) => [axis.column, axis.levelOf(settings)])),
       ...Object.fromEntries(
         listed.map((list) => [settingColumn(list), cellOf(list, settings[list.name])]),

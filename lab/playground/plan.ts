@@ -22,6 +22,7 @@ import { robotName } from "../../lib/ids.ts";
 import { VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
 import {
   chooseProtocol,
+  fixedLengthMs,
   hasWinner,
   isAntiEntropy,
   PROTOCOL_INBOX_MAX,
@@ -100,7 +101,7 @@ export function planOf(settings: Settings, protocol = protocolOf(settings)): Pla
       },
     }),
   };
-  const limitMs = hasWinner(base) ? timeLimitMs(settings) : endMsMax(base);
+  const limitMs = fixedLengthMs(base) === undefined ? timeLimitMs(settings) : endMsMax(base);
   const manualRules = faultRules(settings, limitMs);
   const rules = networkRules({ loss: loss / 100, duplicate: duplicate / 100, delayMs });
   if (crash > 0)

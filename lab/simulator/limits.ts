@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { DELIVERY_BYTES, streamEndMs } from "../../lib/gossip/deliveries.ts";
+import { DELIVERY_BYTES } from "../../lib/gossip/deliveries.ts";
 import { inFlightBytesMax } from "./protocol_activity.ts";
 import { type RobotScenario, storedEdgesMax } from "./scenario.ts";
-import { isAntiEntropy, lastObservedRound } from "../../robots/protocols/choice.ts";
+import { fixedLengthMs, hasWords, isAntiEntropy } from "../../robots/protocols/choice.ts";
 
 /** Estimated bytes per simulated robot, excluding its words of the secret. */
 const ROBOT_BYTES = 1200;
@@ -31,7 +31,7 @@ export function bytesNeeded(scenario: RobotScenario): number {
   const robotBytes = robots * (ROBOT_BYTES + words * copyBytes);
   const graphBytes = EDGE_BYTES * storedEdgesMax(scenario);
   // Many observed robots share one engine, and only a storm would fill the room for messages.
-  if (protocol.isObserved)
+  if (!hasWords(scenario))
     return Math.max(robots * PROTOCOL_BYTES, inFlightBytesMax(scenario)) + graphBytes;
   const protocolBytes = isAntiEntropy(protocol)
     ? scenario.network
@@ -43,9 +43,9 @@ export function bytesNeeded(scenario: RobotScenario): number {
 
 /** Returns the latest virtual time at which a scenario, or a stream's measurement, can end, in milliseconds. */
 export function endMsMax(scenario: RobotScenario): number {
-  const { faultsMs, gossipMs, convergenceRoundsMax, heal, protocol, stream } = scenario;
+  const { faultsMs, gossipMs, convergenceRoundsMax, heal } = scenario;
+  const lengthMs = fixedLengthMs(scenario);
   // The ticks of the round after the last are scheduled too.
-  if (stream) return streamEndMs(stream, scenario.words) + gossipMs;
-  if (protocol.isObserved) return gossipMs * (lastObservedRound(protocol) + 1);
+  if (lengthMs !== undefined) return lengthMs + gossipMs;
   return heal === false ? faultsMs : faultsMs + gossipMs * convergenceRoundsMax;
 }

@@ -11,6 +11,7 @@ import type { Violation } from "../../lib/simulation/outcome.ts";
 import { replayText } from "../../lib/simulation/replay_file.ts";
 import { scenarioReplayFormat } from "../../lib/simulation/scenario_replay.ts";
 import {
+  hasWords,
   isAntiEntropy,
   lastObservedRound,
   type ProtocolChoice,
@@ -61,7 +62,8 @@ export function describeSize(scenario: RobotScenario): string {
     : pluralize(words, "word");
   const parts = [
     pluralize(robots, "robot"),
-    protocol.isObserved ? pluralize(lastObservedRound(protocol), "round") : secret,
+    ...(hasWords(scenario) ? [secret] : []),
+    ...(protocol.isObserved ? [pluralize(lastObservedRound(protocol), "round")] : []),
     pluralize(plan.rules.length, "fault rule"),
   ];
   if (skippedTicks.length > 0) parts.push(`${pluralize(skippedTicks.length, "tick")} skipped`);
