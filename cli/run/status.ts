@@ -26,7 +26,7 @@ import { jsonOption } from "../shared/shared_options.ts";
 import { renderLine, type TextStyle } from "../../ui/terminal/line.ts";
 import { glyphsOf, hasColor, type Output } from "../../ui/terminal/terminal.ts";
 import { columnsOf, printText, printNotice } from "../../ui/terminal/wrap.ts";
-import { formatProtocol, hasWinner } from "../../robots/protocols/choice.ts";
+import { formatProtocol, hasWinner, hasWords } from "../../robots/protocols/choice.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
 import { describeRound } from "../../coordinator/terminal/footer.ts";
 import { observationLines } from "../../ui/terminal/observation_lines.ts";
@@ -98,7 +98,7 @@ const STATE_STYLES: Readonly<Record<RobotStatus["state"], TextStyle>> = {
 function describeStatus(status: RunStatus, stream: Output): string[] {
   const ended = hasEnded(status.state);
   const { config, observation } = status;
-  const unit = observation ? undefined : pieceName(config);
+  const unit = hasWords(config) ? pieceName(config) : undefined;
   const rows = status.processes.map((robot) =>
     row(robot, ended || robot.state === "crashed", unit !== undefined),
   );
@@ -114,14 +114,10 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
     ...(status.needsCoordinator ? [`coordinator ${coordinatorText(status, stream)}`] : []),
     ...[
       `config      ${configText(status)}`,
-      ...(observation
-        ? [`progress    ${describeRound(config, observation.curve.at(-1))}`]
-        : [
-            `progress    ${progressPercent(status.knownFraction)} of ${unit}s known`,
-            ...(config.stream
-              ? streamLines(status, config.stream)
-              : [`winner      ${winnerText(status)}`]),
-          ]),
+      ...(observation ? [`progress    ${describeRound(config, observation.curve.at(-1))}`] : []),
+      ...(unit ? [`progress    ${progressPercent(status.knownFraction)} of ${unit}s known`] : []),
+      ...(config.stream ? streamLines(status, config.stream) : []),
+      ...(status.claim === undefined ? [] : [`winner      ${winnerText(status)}`]),
       `faults      ${status.faults.length > 0 ? status.faults.join("; ") : "none"}`,
       `quarantine  ${pluralize(status.quarantined, "message")}`,
     ].map(printable),
@@ -181,7 +177,7 @@ function warningsOf({
   ];
 }
 
-function row(robot: RobotStatus, ended: boolean, hasWords: boolean): Cell[] {
+function row(robot: RobotStatus, ended: boolean, showsWords: boolean): Cell[] {
   const { known, total, tickAgeMs, backlog, holder } = robot;
   const progress = known === null ? "-" : `${formatThousands(known)} of ${formatThousands(total!)}`;
   const words: Cell =
@@ -194,7 +190,7 @@ function row(robot: RobotStatus, ended: boolean, hasWords: boolean): Cell[] {
     { text: robot.state, style: STATE_STYLES[robot.state] },
     holder === null && !ended ? { text: "none", style: "red" } : (holder ?? "-"),
     formatThousands(backlog),
-    ...(hasWords ? [words] : []),
+    ...(showsWords ? [words] : []),
     tickAge(tickAgeMs, ended),
   ];
 }
@@ -205,12 +201,13 @@ function tickAge(ageMs: number | null, ended: boolean): Cell {
   return ageMs > LATE_THRESHOLD_MS && !ended ? { text, style: "red" } : text;
 }
 
-function stateText({ state, isPaused, startedAtMs, ending, observation }: RunStatus): string {
+function stateText(status: RunStatus): string {
+  const { state, isPaused, startedAtMs, ending, observation } = status;
   if (state === "lost")
     return observation
       ? "lost (Redis restarted, failed over or lost data, or the coordinator was replaced)"
       : "lost (Redis restarted, failed over or lost data)";
-  if (state === "dealing") return observation ? "being set up" : "distributing shares";
+  if (state === "dealing") return hasWords(status.config) ? "distributing shares" : "being set up";
   if (isPaused) return "paused until you press Start on its page";
   if (state === "running" && startedAtMs === null) return "waiting for its robots to load";
   const since =
@@ -239,19 +236,18 @@ function configText({
   robotsRemoved,
   survivors,
   robotsComplete,
-  observation,
 }: RunStatus): string {
   const { secret, protocol, topology } = config;
   const counts = [
     `${formatThousands(robotsStarted)} started`,
     ...(robotsRemoved > 0 ? [`${formatThousands(robotsRemoved)} removed`] : []),
     ...(survivors < config.robots ? [pluralize(survivors, "survivor")] : []),
-    ...(observation ? [] : [`${formatThousands(robotsComplete)} complete`]),
+    ...(hasWords(config) ? [`${formatThousands(robotsComplete)} complete`] : []),
   ];
   const shares = `${pluralize(secret.wordCount, pieceName(config))} (${pluralize(secret.bytes, "byte")}), each given to ${pluralize(config.copies, "robot")}`;
   return [
     `${pluralize(config.robots, "robot")} (${counts.join(", ")})`,
-    ...(observation ? [] : [shares]),
+    ...(hasWords(config) ? [shares] : []),
     ...(config.sources ? [`sources ${config.sources}`] : []),
     `protocol ${formatProtocol(protocol)} every ${formatDuration(config.gossipMs)} (${config.ticks})`,
     ...(topology ? [`topology ${formatTopology(topology)}`] : []),
@@ -264,8 +260,8 @@ function configText({
   ].join(", ");
 }
 
-function winnerText({ state, claim, file, host }: RunStatus): string {
-  if (claim === null) return hasEnded(state) ? "none" : "none yet";
+function winnerText({ state, claim, file = null, host = null }: RunStatus): string {
+  if (!claim) return hasEnded(state) ? "none" : "none yet";
   const { claimant, generation, digest } = claim;
   const where = host === null ? "" : ` on host ${host}`;
   const unwritten = hasEnded(state) ? "did not write its file" : "has not written its file yet";

@@ -27,7 +27,7 @@ import { groupCount } from "../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { RunCrashes } from "../../robots/redis/run_crashes.ts";
-import { SPLIT_ROUNDS_MAX } from "../../robots/protocols/choice.ts";
+import { hasWinner, isAntiEntropy, SPLIT_ROUNDS_MAX } from "../../robots/protocols/choice.ts";
 import { withoutLease } from "./liveness.ts";
 import { NO_FAULTS } from "../../lib/faults/plan.ts";
 import type { RobotId } from "../../lib/ids.ts";
@@ -42,6 +42,15 @@ const DOWN: IdleState = {
   knownSum: 0,
   canWin: false,
 };
+
+/**
+ * Checks whether a run needs a {@linkcode DieOutDetector}. Anti-entropy never stops gossiping, so it
+ * needs one only if permanent crashes may split its graph.
+ */
+export function mayDieOut(config: RunConfig, crashes: RunCrashes): boolean {
+  const maySplit = config.topology !== undefined && crashes.schedule.length > 0;
+  return hasWinner(config) && (!isAntiEntropy(config.protocol) || maySplit);
+}
 
 export class DieOutDetector {
   readonly #store: RunStore;
