@@ -76,13 +76,13 @@ interface ResultSums extends Omit<GossipTotals, "measurements" | "diedOut" | "ha
   readonly diedOut?: Readonly<Record<"runs" | "robotsComplete" | "knownParts", number>>;
 }
 
-/** The results of several runs of robots, in the shape of one result. */
+/** The results of several runs of robots, in the shape of one result. It has the parts that they had. */
 export interface SweepTotals extends GossipTotals {
   /** Null unless there is exactly one run. */
   readonly ending: RunEnding | null;
   /** Number of runs with each kind of ending. */
   readonly endings: ResultSums["endings"];
-  readonly measurements: MeanMeasurements | null;
+  readonly measurements?: MeanMeasurements;
   readonly deliveries?: MeanDeliveries;
   /** The means of observed runs. The curve is empty unless there is exactly one run. */
   readonly observation?: RunObservation & { readonly ranges: Record<string, ObservedRange> };
@@ -154,7 +154,7 @@ export class Tally extends TallyData {
     return {
       ending: (this.runs === 1 && this.lastEnding) || null,
       ...counts,
-      measurements: measurements ? meansOf(measurements) : null,
+      ...(measurements && { measurements: meansOf(measurements) }),
       ...(observed && { observation: this.#meanObservation(observed) }),
       ...(deliveries && { deliveries: meanDeliveriesOf(deliveries) }),
       hasStopped: runsStopped === this.runs,

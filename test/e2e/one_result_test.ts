@@ -1,4 +1,7 @@
-/** Checks that a field of a result has one name and one type in every machine-readable output. */
+/**
+ * Checks that a result has the same parts in every machine-readable output, and that each field has
+ * one name and one type.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -13,6 +16,13 @@ import { freshRun, redisUrl } from "../support/redis.ts";
 /** Fields whose contents are not results, but stored settings or statistics by measurement. */
 const OPAQUE = new Set(["config", "plan", "estimates"]);
 
+const PARTS = ["measurements", "deliveries", "observation"] as const;
+
+/** The fields that a real result has only if a robot can win. */
+const WINNER_FIELDS = ["host", "file", "copy", "bytes", "sha256", "convergedMs"];
+
+const SECRET = "--words 4 --copies 1 --quiet-period 200ms";
+
 const SHARED: Record<Exclude<keyof GossipResult, "observation" | "deliveries">, true> = {
   ending: true,
   measurements: true,
@@ -26,57 +36,97 @@ const SHARED: Record<Exclude<keyof GossipResult, "observation" | "deliveries">, 
 };
 
 test.for([
-  { kind: "won", status: "converged", options: "--protocol flood --loss 0" },
-  { kind: "died-out", status: "died-out", options: "--protocol flood --loss 1" },
-  { kind: "timed-out", status: "timed-out", options: "--loss 1 --timeout 1s" },
-])("all outputs agree on the fields of a run that has $kind", async ({ kind, status, options }) => {
-  const cwd = tempDirectory();
-  const run = freshRun();
-  const settings = `--robots 2 --words 4 --copies 1 --quiet-period 200ms ${options}`;
-  const json = async (line: string) =>
-    lastJson((await hearsayInProcess(`${line} --json`.split(" "), { cwd })).stdout);
-  const args = `run ${settings} --wait-for-all --json`.split(" ");
-  const real = lastJson((await hearsay([...args, ...onSharedRedis(run, cwd)])).stdout);
-  const record = JSON.parse(readFileSync(join(cwd, run, "run.json"), "utf8"));
-  const snapshot = await json(`status ${run} --redis ${redisUrl()}`);
-  const simulated = await json(`sim ${settings} --jobs 1`);
-  const traced = await json(`sim ${settings} --trace`);
-  const sweep = await json(`sim ${settings} --jobs 1 --seeds 2`);
-  const { summary, rows } = await experiment(`${settings} --jobs 1 --seeds 1`, cwd);
-  const journal = lastJson(readFileSync(join(cwd, "out.jsonl"), "utf8"));
-  const row = Object.fromEntries(
-    Object.entries(rows[0]!).map(([name, text]) => [
-      camelCase(name),
-      name === "seed" ? text : parseCell(text),
-    ]),
-  );
+  {
+    part: "measurements",
+    kind: "won",
+    status: "converged",
+    options: `${SECRET} --protocol flood --loss 0`,
+  },
+  {
+    part: "measurements",
+    kind: "died-out",
+    status: "died-out",
+    options: `${SECRET} --protocol flood --loss 1`,
+  },
+  {
+    part: "measurements",
+    kind: "timed-out",
+    status: "timed-out",
+    options: `${SECRET} --loss 1 --timeout 1s`,
+  },
+  {
+    part: "observation",
+    kind: "measured",
+    status: "measured",
+    options: "--protocol cyclon:rounds=2",
+  },
+  {
+    part: "deliveries",
+    kind: "measured",
+    status: "measured",
+    options: "--protocol flood --words 2 --publish-every 50ms --warm-up 0 --cool-down 500ms",
+  },
+])(
+  "all outputs agree on a run that has $part and has $kind",
+  async ({ part, kind, status, options }) => {
+    const cwd = tempDirectory();
+    const run = freshRun();
+    const settings = `--robots 2 ${options}`;
+    const canWin = part === "measurements";
+    const json = async (line: string) =>
+      lastJson((await hearsayInProcess(`${line} --json`.split(" "), { cwd })).stdout);
+    const args = `run ${settings} --json${canWin ? " --wait-for-all" : ""}`.split(" ");
+    const real = lastJson((await hearsay([...args, ...onSharedRedis(run, cwd)])).stdout);
+    const record = JSON.parse(readFileSync(join(cwd, run, "run.json"), "utf8"));
+    const snapshot = await json(`status ${run} --redis ${redisUrl()}`);
+    const simulated = await json(`sim ${settings} --jobs 1`);
+    const traced = await json(`sim ${settings} --trace`);
+    const sweep = await json(`sim ${settings} --jobs 1 --seeds 2`);
+    const { summary, rows } = await experiment(`${settings} --jobs 1 --seeds 1`, cwd);
+    const journal = lastJson(readFileSync(join(cwd, "out.jsonl"), "utf8"));
+    const row = Object.fromEntries(
+      Object.entries(rows[0]!).map(([name, text]) => [
+        camelCase(name),
+        name === "seed" ? text : parseCell(text),
+      ]),
+    );
 
-  expect([real.ending.kind, simulated.ending.kind, row["status"]]).toEqual([kind, kind, status]);
-  expect([simulated.seed, row["seed"], row["overload"]]).toEqual(["1", "1", null]);
-  expect(
-    readFileSync(join(cwd, run, "report.html"), "utf8").match(/ run --[^<]*--seed (\w+)/)?.[1],
-  ).toBe(real.seed);
-  expect(record.result).toEqual(real);
-  // The coordinator words the reason again once it has the robots' last reports.
-  expect({ ...snapshot.ending, reason: "" }).toEqual({ ...real.ending, reason: "" });
-  expect(sweep.endings).toEqual({ [kind]: 2 });
+    expect([real.ending.kind, simulated.ending.kind, row["status"]]).toEqual([kind, kind, status]);
+    expect([simulated.seed, row["seed"], row["overload"]]).toEqual(["1", "1", null]);
+    expect(
+      readFileSync(join(cwd, run, "report.html"), "utf8").match(/ run --[^<]*--seed (\w+)/)?.[1],
+    ).toBe(real.seed);
+    expect(record.result).toEqual(real);
+    // The coordinator words the reason again once it has the robots' last reports.
+    expect({ ...snapshot.ending, reason: "" }).toEqual({ ...real.ending, reason: "" });
+    expect(sweep.endings).toEqual({ [kind]: 2 });
 
-  // One name: a real run has every shared field of a simulated one, and the CSV has its reading.
-  const shared = Object.fromEntries(Object.entries(traced).filter(([name]) => name in SHARED));
-  expect(simulated).toMatchObject(shared);
-  expect(shapeOf(real)).toMatchObject(shapeOf(shared) as object);
-  const { all, end } = simulated.measurements;
-  for (const name of ["rounds", "timeMs"]) expect(row[name], name).toBe(all?.[name] ?? null);
-  for (const name of [...COST_NAMES, "traffic"])
-    expect(row[name], name).toBe((options.includes("flood") ? end : all)?.[name] ?? null);
+    // The same parts: those that the run does not have are absent, not null.
+    for (const result of [real, simulated, traced, sweep])
+      expect(PARTS.filter((name) => name in result)).toEqual([part]);
+    expect(WINNER_FIELDS.filter((name) => name in real)).toEqual(canWin ? WINNER_FIELDS : []);
+    expect(
+      ["claim", "file", "host", "deliveries", "observation"].filter((name) => name in snapshot),
+    ).toEqual(canWin ? ["claim", "file", "host"] : [part]);
 
-  // One type: wherever a name appears, at any depth.
-  const outputs = [real, record, snapshot, simulated, traced, sweep, summary, journal, row];
-  const conflicts = [...Map.groupBy(fieldsOf(outputs), ({ name }) => name)]
-    .filter(([, fields]) => new Set(fields.map(({ type }) => type)).size > 1)
-    .map(([name]) => name);
-  expect(conflicts).toEqual([]);
-});
+    // One name: a real run has every shared field of a simulated one, and the CSV has its reading.
+    const shared = Object.fromEntries(Object.entries(traced).filter(([name]) => name in SHARED));
+    expect(simulated).toMatchObject(shared);
+    expect(shapeOf(real)).toMatchObject(shapeOf(shared) as object);
+    if (!canWin) return;
+    const { all, end } = simulated.measurements;
+    for (const name of ["rounds", "timeMs"]) expect(row[name], name).toBe(all?.[name] ?? null);
+    for (const name of [...COST_NAMES, "traffic"])
+      expect(row[name], name).toBe((options.includes("flood") ? end : all)?.[name] ?? null);
+
+    // One type: wherever a name appears, at any depth.
+    const outputs = [real, record, snapshot, simulated, traced, sweep, summary, journal, row];
+    const conflicts = [...Map.groupBy(fieldsOf(outputs), ({ name }) => name)]
+      .filter(([, fields]) => new Set(fields.map(({ type }) => type)).size > 1)
+      .map(([name]) => name);
+    expect(conflicts).toEqual([]);
+  },
+);
 
 function lastJson(text: string) {
   return JSON.parse(text.trimEnd().split("\n").at(-1)!);

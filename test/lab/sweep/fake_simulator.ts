@@ -69,7 +69,6 @@ export function simulate(
     rounds: seed % 100 === 99 ? undefined : seed % 7,
     result: {
       ending: { kind: "won", winner: "r1" },
-      measurements: null,
       diedOut: null,
       hasStopped: false,
       messages: { sent: 3 },
