@@ -322,6 +322,28 @@ describe("Redis key rule", () => {
   });
 });
 
+describe("central classes rule", () => {
+  const imports = (path: string, target: string): string[] =>
+    check({
+      [path]: `import type { A } from "${posix.relative(posix.dirname(path), target)}";`,
+      [target]: "",
+    });
+
+  it.each([
+    "robots/process/robot_group.ts",
+    "robots/process/group_members.ts",
+    "robots/process/robot_instance.ts",
+    "coordinator/lifecycle/monitor.ts",
+  ])("keeps deliveries and observations out of %s", (path) => {
+    for (const target of ["lib/gossip/deliveries.ts", "lib/gossip/observation.ts"])
+      expect(imports(path, target)).toEqual([`${path}: must not import ${target}`]);
+  });
+
+  it("allows them in a part", () => {
+    expect(imports("robots/process/parts/a.ts", "lib/gossip/deliveries.ts")).toEqual([]);
+  });
+});
+
 describe("robot startup rule", () => {
   const program = "robots/main.ts";
 
