@@ -1,4 +1,4 @@
-/** Tests that the robots and the lab need neither the other parts nor the development tools. */
+/** Tests that the robots and the lab need neither the other systems nor the development tools. */
 import { execFile } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -10,7 +10,7 @@ import { freshRun } from "../support/redis.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
-test("the robots and the lab work without the other parts and the development dependencies", async () => {
+test("the robots and the lab work without the other systems and the development dependencies", async () => {
   const cwd = lightClone();
   // Without this option, packages would resolve their imports in the real node_modules.
   const env = { PATH: process.env["PATH"], NODE_OPTIONS: "--preserve-symlinks" };
