@@ -146,11 +146,13 @@ export class Prober {
   }
 
   #createClient(endpoint: RedisEndpoint, kind: ServerKind): Redis {
-    const { credentials, tls, topology } = this.#address;
+    const { credentials, topology } = this.#address;
+    const tls = this.#address.tls && tlsOptions(this.#env);
     return new Redis({
       ...endpoint,
       ...(kind === "Sentinel" && topology.kind === "sentinel" ? topology.credentials : credentials),
-      ...(tls && { tls: withServerName(tlsOptions(this.#env), endpoint.host) }),
+      // The job's clients send a Sentinel no server name, so a probe that sent one could pass in vain.
+      ...(tls && { tls: kind === "Sentinel" ? tls : withServerName(tls, endpoint.host) }),
       lazyConnect: true,
       connectTimeout: this.#timeoutMs,
       disconnectTimeout: DISCONNECT_TIMEOUT_MS,
