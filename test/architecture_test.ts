@@ -322,13 +322,14 @@ describe("Redis key rule", () => {
   });
 });
 
-describe("central classes rule", () => {
-  const imports = (path: string, target: string): string[] =>
-    check({
-      [path]: `import type { A } from "${posix.relative(posix.dirname(path), target)}";`,
-      [target]: "",
-    });
+/** Returns the violations of a file that imports a type from `target`. */
+const checkImport = (path: string, target: string): string[] =>
+  check({
+    [path]: `import type { A } from "${posix.relative(posix.dirname(path), target)}";`,
+    [target]: "",
+  });
 
+describe("central classes rule", () => {
   it.each([
     "robots/process/robot_group.ts",
     "robots/process/group_members.ts",
@@ -336,11 +337,11 @@ describe("central classes rule", () => {
     "coordinator/lifecycle/monitor.ts",
   ])("keeps deliveries and observations out of %s", (path) => {
     for (const target of ["lib/gossip/deliveries.ts", "lib/gossip/observation.ts"])
-      expect(imports(path, target)).toEqual([`${path}: must not import ${target}`]);
+      expect(checkImport(path, target)).toEqual([`${path}: must not import ${target}`]);
   });
 
   it("allows them in a part", () => {
-    expect(imports("robots/process/parts/a.ts", "lib/gossip/deliveries.ts")).toEqual([]);
+    expect(checkImport("robots/process/parts/a.ts", "lib/gossip/deliveries.ts")).toEqual([]);
   });
 });
 

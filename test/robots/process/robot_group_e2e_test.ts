@@ -280,30 +280,30 @@ describe("a protocol", () => {
   });
 });
 
-describe("an observer and a stream together", () => {
-  /** Starts r1, whose words are due after 100 and 500 ms. It is observed every 200 ms. */
-  async function startObservedStream(report: string) {
-    const code = `return {
+/** Starts r1, whose words are due after 100 and 500 ms. It is observed every 200 ms. */
+async function startObservedStream(report: string) {
+  const code = `return {
       parameters: { rounds: 3 },
       start: (robot) => ({ report() { ${report} } }),
       observe: () => ({}),
     };`;
-    const source = { name: "count.mjs", sha256: "ab", code };
-    const config = {
-      protocol: loadProtocol(source.name, {}, source),
-      stream: { warmUpMs: 100, everyMs: 100, coolDownMs: 0 },
-      gossipMs: 200,
-      startsPaused: true,
-    };
-    const t = await setUp("r1", config, source);
-    const append = vi.spyOn(t.store.reports, "append");
-    const group = await t.start();
-    await t.store.start(1000);
-    await group.poll();
-    await t.poll(8);
-    return { ...t, append };
-  }
+  const source = { name: "count.mjs", sha256: "ab", code };
+  const config = {
+    protocol: loadProtocol(source.name, {}, source),
+    stream: { warmUpMs: 100, everyMs: 100, coolDownMs: 0 },
+    gossipMs: 200,
+    startsPaused: true,
+  };
+  const t = await setUp("r1", config, source);
+  const append = vi.spyOn(t.store.reports, "append");
+  const group = await t.start();
+  await t.store.start(1000);
+  await group.poll();
+  await t.poll(8);
+  return { ...t, append };
+}
 
+describe("an observer and a stream together", () => {
   test("report the words that have been published by each round", async () => {
     const { store } = await startObservedStream("return robot.known;");
     const [pieces] = (await store.reports.read([r1]))!;
