@@ -7,6 +7,7 @@
  */
 import { formatThousands } from "../../lib/format.ts";
 import type { MessageSource } from "../../lib/transport/transport.ts";
+import { hasWords } from "../protocols/choice.ts";
 import { ProtocolError } from "../protocols/runner.ts";
 import { entryTimeMs } from "../redis/redis_clock.ts";
 import type { RunConfig } from "../redis/run_config.ts";
@@ -37,7 +38,7 @@ export class Amplification {
     const rounds = 1 + Math.max(0, storedAtMs - this.#firstStoredAtMs) / gossipMs;
     const peers = protocol.isOverlay ? robots - 1 : neighbors;
     if (this.#added <= EXTRA_MESSAGES_MAX + peers * (secret.wordCount + robots * rounds)) return;
-    const detail = protocol.isObserved ? "" : " without new words";
+    const detail = hasWords(this.#config) ? " without new words" : "";
     throw new ProtocolError(
       `message storm: it sent over ${formatThousands(this.#added)} messages between two ticks, in response to messages${detail}`,
     );
