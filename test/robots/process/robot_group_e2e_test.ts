@@ -1,5 +1,5 @@
 /** Tests in virtual time how a robot process loads and follows its run, and why it ends. */
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 
 import type { EventKind } from "../../../lib/events.ts";
 import type { FaultPlan } from "../../../lib/faults/plan.ts";
@@ -11,6 +11,7 @@ import {
   type RobotGroupOptions,
 } from "../../../robots/process/robot_group.ts";
 import { loadProtocol, type ProtocolSource } from "../../../robots/protocols/compile.ts";
+import { WinnerClaimant } from "../../../robots/process/parts/winner_claimant.ts";
 import { eventOf } from "../../../robots/redis/event_stream.ts";
 import { groupSize } from "../../../robots/redis/robot_groups.ts";
 import type { RunConfig } from "../../../robots/redis/run_config.ts";
@@ -337,6 +338,25 @@ test.each(["r1", "r1-r2"])("%s loses only the messages from before it has loaded
 });
 
 describe("ending", () => {
+  test("reports a part that fails to close, and still sends its last events", async () => {
+    const { start, reported } = await setUp("r1-r2");
+    const close = vi.spyOn(WinnerClaimant.prototype, "close").mockRejectedValue(new Error("bug"));
+    onTestFinished(() => close.mockRestore());
+    await (await start()).close();
+    expect(await reported("warning")).toMatchObject([
+      { reason: "cannot close its WinnerClaimant: Error: bug" },
+    ]);
+    expect(await reported("stopped")).toHaveLength(1);
+  });
+
+  test("does not poll a part that it has closed", async () => {
+    const group = await (await setUp()).start();
+    const poll = vi.spyOn(WinnerClaimant.prototype, "poll");
+    onTestFinished(() => poll.mockRestore());
+    await Promise.all([group.poll(), group.close()]);
+    expect(poll).not.toHaveBeenCalled();
+  });
+
   test.each(["stopped", "superseded"])("ends when it is %s", async (kind) => {
     const { store, start, poll, ends } = await setUp();
     await start();
