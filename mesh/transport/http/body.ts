@@ -4,7 +4,7 @@
  * @module
  */
 import { ByteReader, ByteWriter } from "../../../lib/bytes.ts";
-import { BATCH_BYTES_MAX, BATCH_MESSAGES_MAX } from "../../../lib/transport/outbox.ts";
+import { BATCH_BYTES_MAX, BATCH_MESSAGES_MAX } from "./outbox.ts";
 
 /**
  * Content type of gossip requests. It forces a CORS preflight, which blocks cross-site requests

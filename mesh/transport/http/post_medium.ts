@@ -14,7 +14,7 @@ import { isOwnIp, isWildcard } from "../../../lib/platform/reachable_host.ts";
 import type { AddressLocation } from "../datagrams/address_records.ts";
 import type { DatagramMedium } from "../datagrams/datagram_transport.ts";
 import { Routes } from "../datagrams/routes.ts";
-import { Outbox } from "../../../lib/transport/outbox.ts";
+import { Outbox } from "./outbox.ts";
 import type { TransportHandlers } from "../../../lib/transport/transport.ts";
 import type { GossipClient } from "./gossip_client.ts";
 import { connectHostOf, urlOf, withIp } from "./gossip_url.ts";

@@ -6,9 +6,9 @@
  */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { Outbox } from "../../../lib/transport/outbox.ts";
-import { randomBelow, seededRandom } from "../../../lib/random.ts";
-import { seedFor } from "../../support/runs.ts";
+import { Outbox } from "../../../../mesh/transport/http/outbox.ts";
+import { randomBelow, seededRandom } from "../../../../lib/random.ts";
+import { seedFor } from "../../../support/runs.ts";
 
 /** Maximum number of batches in flight. */
 const IN_FLIGHT_MAX = 2;
