@@ -12,7 +12,7 @@ import type { NodeId } from "../ids.ts";
  */
 export const MESSAGE_BYTES_MAX = 128 * 1024;
 
-/** Human-readable message metadata. Transports may display it but must not depend on it. */
+/** A description of a message, with which a fault layer applies `carrying` rules and names it in reports. */
 export interface MessageLabel {
   /** Message ID in the form `node-generation-seq`. */
   readonly id: string;
@@ -22,7 +22,7 @@ export interface MessageLabel {
 
 /** Options for {@linkcode Transport.send}. */
 export interface SendOptions {
-  /** Human-readable metadata for debugging tools. @default none */
+  /** Describes the message to `FaultyTransport`. Other transports ignore it. @default none */
   readonly label?: MessageLabel;
   /**
    * Sends the message without acknowledgment or retransmission, so that a failure detector can

@@ -123,7 +123,7 @@ export class TimingWheel<Departure> {
     return this.#departures + this.#heldMessages === 0;
   }
 
-  /** Whether Redis has too much to answer. */
+  /** Whether the commands that Redis has not answered exceed `SENDING_BYTES_MAX`. */
   get isCongested(): boolean {
     return this.#sendingBytes > SENDING_BYTES_MAX;
   }
@@ -178,7 +178,7 @@ export class TimingWheel<Departure> {
     await Promise.all(this.#sending);
   }
 
-  /** A given network gets the nearest slot, because always rounding up would add to its latency. */
+  /** Rounds up, or to the nearest slot if the user has set a latency or bandwidth, to avoid adding to it. */
   #indexOf(dueMs: number): number {
     const slots = dueMs / this.#slotMs;
     return this.#context.run.config.network ? Math.round(slots) : Math.ceil(slots);
