@@ -30,7 +30,6 @@ export { TxnRegister } from "./types/txn_register.ts";
 export { encodeState, joinState } from "./types/entries.ts";
 export type { Gossip } from "./gossip/gossip.ts";
 export { replicate, type ReplicateOptions } from "./gossip/replicate.ts";
-export { robotId } from "../lib/ids.ts";
 export { MemoryNetwork } from "../lib/transport/memory_network.ts";
 export { type Transport, TransportClosedError } from "../lib/transport/transport.ts";
 export { FaultyTransport } from "../lib/faults/faulty_transport.ts";

@@ -4,7 +4,8 @@
  * @module
  */
 import { describe, expect, test } from "vitest";
-import { type FaultPlan, FaultyTransport, MemoryNetwork, robotId } from "../../../crdt/mod.ts";
+import { type FaultPlan, FaultyTransport, MemoryNetwork } from "../../../crdt/mod.ts";
+import { robotId } from "../../../lib/ids.ts";
 import { deploymentScenario } from "../../simulation/deployment/deployment_scenario.ts";
 import { simulateDeployment } from "../../simulation/deployment/simulate_deployment.ts";
 import { simulate as simulateProgram } from "../../../workbench/programs/mod.ts";
