@@ -344,6 +344,18 @@ describe("the election", LONG, () => {
     },
   );
 
+  it("leaves the run to a container that arrives while the leader asks for a successor", async () => {
+    const { redis, leader, follower } = await startHeldRun();
+    const key = "hearsay:demo:lease:{election}";
+    follower.process.kill("SIGTERM");
+    await follower.finished;
+    leader.process.kill("SIGTERM");
+    await eventually(async () => (await redis.get(key)) === "resigning");
+    await redis.set(key, "arrived:another", "KEEPTTL");
+    await leader.finished;
+    expect(await redis.hget("hearsay:{demo}:run", "state")).toBe("running");
+  });
+
   it("ends the run if all containers are stopped, as by Ctrl-C", async () => {
     const { redis, robots, leader, follower } = await startHeldRun();
     for (const robot of robots) robot.process.kill("SIGTERM");
