@@ -80,7 +80,7 @@ interface Slot<Departure> {
  * A bounded timing wheel. A message counts toward its bounds until Redis has answered, so a slow
  * server cannot exhaust the memory. Times in arguments are milliseconds since the run's start.
  */
-export class TimingWheel<Departure> {
+export class SendWheel<Departure> {
   readonly #context: GroupContext;
   readonly #link: LinkWindows;
   readonly #handlers: WheelHandlers<Departure>;
