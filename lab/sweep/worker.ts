@@ -7,7 +7,6 @@
 import { parentPort, workerData } from "node:worker_threads";
 import type { ProtocolModule } from "../../robots/protocols/choice.ts";
 import { compileProtocol, type ProtocolSource } from "../../robots/protocols/compile.ts";
-import { TimingWheel } from "../simulator/timing_wheel.ts";
 import { loadSimulator } from "./load_simulator.ts";
 import { Tally } from "../../lib/simulation/tally.ts";
 import type { Series } from "../../lib/simulation/seeds.ts";
@@ -17,14 +16,8 @@ import { trialAsync } from "./trial.ts";
 const { simulator, protocolSource, signals } = workerData as WorkerSettings;
 const shared = new Int32Array(signals);
 const { scenarioOf, simulate } = await loadSimulator(simulator);
-/**
- * All runs share one timing wheel, because allocating it takes longer than simulating a small
- * scenario.
- */
-const wheel = new TimingWheel();
 const modules = new Map<string, ProtocolModule>();
 const options = {
-  wheel,
   protocolModule: moduleOf(protocolSource),
   currentCall: shared.subarray(SIGNAL.currentCall),
 };

@@ -10,7 +10,6 @@ import { driveAsync } from "../../lib/simulation/shrinking.ts";
 import { type Simulate, trialAsync } from "../../lab/sweep/trial.ts";
 import type { RobotScenario } from "../../lab/simulator/scenario.ts";
 import type { SimulationStep } from "../../lab/simulator/step.ts";
-import { TimingWheel } from "../../lab/simulator/timing_wheel.ts";
 import type { MutantResult, MutantTask } from "./mutant_runner.ts";
 import { MutantLoader } from "./mutant_loader.ts";
 import { scenarioOfSeed } from "./series.ts";
@@ -19,11 +18,6 @@ import { scenarioOfSeed } from "./series.ts";
 const SAME_BY_WIRE = "same_by_wire";
 
 const loader = new MutantLoader();
-/**
- * All runs share one timing wheel, because allocating it takes longer than simulating a small
- * scenario.
- */
-const wheel = new TimingWheel();
 
 parentPort!.on("message", (task: MutantTask) => {
   void testMutant(task).then((result) => parentPort!.postMessage(result, []));
@@ -38,7 +32,7 @@ async function testMutant({
 }: MutantTask): Promise<MutantResult> {
   const startMs = performance.now();
   const simulate = await loader.load(name, edits);
-  const run = wire ? withSerialization(simulate) : inMemory(simulate);
+  const run = wire ? withSerialization(simulate) : simulate;
   for (let seed = 1; seed <= seeds; seed++) {
     const scenario = scenarioOfSeed(seed);
     const [violation] = (await trialAsync(scenario, run)).violations;
@@ -52,16 +46,12 @@ async function testMutant({
   return { name, checker: undefined, what: "no violation found", seeds, elapsedMs };
 }
 
-function inMemory(simulate: Simulate): Simulate {
-  return (scenario, options) => simulate(scenario, { wheel, ...options });
-}
-
 /** Wraps a simulator to serialize every message and verify that the trace is unchanged. */
 function withSerialization(simulate: Simulate): Simulate {
   return (scenario, options) => {
-    const outcome = simulate(scenario, { wheel, ...options, wire: true });
+    const outcome = simulate(scenario, { ...options, wire: true });
     if (outcome.violations.length > 0) return outcome;
-    const { traceHash } = simulate(scenario, { wheel });
+    const { traceHash } = simulate(scenario);
     if (traceHash === outcome.traceHash) return outcome;
     const atMs = outcome.virtualMs;
     const what = "the trace changed when messages were encoded";

@@ -6,7 +6,6 @@ import { Tally } from "../../../lib/simulation/tally.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import { swarmScenario } from "../../../lab/simulator/swarm.ts";
-import { TimingWheel } from "../../../lab/simulator/timing_wheel.ts";
 import {
   type GeneratedTopology,
   TOPOLOGY_DEFAULTS,
@@ -22,8 +21,6 @@ const ONE_WORD = { words: 1, copies: 1 };
 const FLOOD = chooseProtocol("flood", {});
 const TOPOLOGIES = Object.keys(TOPOLOGY_DEFAULTS) as GeneratedTopology["name"][];
 
-const wheel = new TimingWheel();
-
 function named(name: GeneratedTopology["name"]): TopologyChoice {
   return { name, parameters: TOPOLOGY_DEFAULTS[name] };
 }
@@ -37,7 +34,7 @@ function sweep(settings: Partial<RobotScenario>, count: number, isSwarm = false)
   const tally = new Tally();
   for (let seed = 1; seed <= count; seed++) {
     const scenario = scenarioOf(series, seed);
-    tally.add(scenario, simulate(scenario, { wheel }));
+    tally.add(scenario, simulate(scenario));
   }
   expect(tally.found).toEqual([]);
   expect(tally.runsStillActive).toBe(0);

@@ -2,14 +2,18 @@
  * Tests the two phases of a run: faults occur only in the first, and robots must converge before
  * the deadline in the second.
  */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
 import { DEFAULT_SCENARIO } from "../../../lab/simulator/scenario.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import type { SimulationStep } from "../../../lab/simulator/step.ts";
 import { swarmScenario } from "../../../lab/simulator/swarm.ts";
-import { TimingWheel } from "../../../lab/simulator/timing_wheel.ts";
+import { planSimulation } from "../../../lab/sweep/plan.ts";
 import { RULE_KINDS } from "../../../lib/faults/plan.ts";
+import { compileProtocol } from "../../../robots/protocols/compile.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import { runScenario, scenarioWith, stepsOf } from "./steps.ts";
 import { runs } from "../../support/runs.ts";
 
@@ -32,6 +36,12 @@ function firstTickTimes(synchronous: boolean): Set<number> {
   return new Set(ticks.map(({ atMs }) => atMs));
 }
 
+/** Sends in each of its first 40 ticks, which is longer than an isolated robot is allowed to. */
+const RETRY = `export default { promisesConvergence: false, start(robot) {
+  let ticks = 0; return {
+  onTick() { if (ticks++ < 40) robot.send(robot.neighbors[0], "retry"); },
+  isIdle: () => ticks >= 40 }; } };`;
+
 describe("swarm scenarios", () => {
   test("shared and per-robot state objects produce the same outcome", () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
@@ -43,6 +53,30 @@ describe("swarm scenarios", () => {
       expect(one, `seed ${seed}`).toEqual(own);
     }
   });
+
+  test.for(["rumor", "retry"])(
+    "shared and per-robot state agree on the idle, isolated and restarted robots of %s",
+    (name) => {
+      const retry = join(tempDirectory(), "retry.js");
+      writeFileSync(retry, RETRY);
+      const protocol = name === "retry" ? retry : name;
+      for (const seed of ["1", "2", "3"]) {
+        const { series, protocolSource } = planSimulation({
+          protocol,
+          seed,
+          robots: 30,
+          topology: "ring",
+          crash: 0.4,
+          killEveryMs: 100,
+        });
+        const protocolModule = protocolSource && compileProtocol(protocolSource);
+        const [own, one] = [false, true].map((sharedState) =>
+          simulate(series.base, { checked: false, sharedState, protocolModule }),
+        );
+        expect(one, `seed ${seed}`).toEqual(own);
+      }
+    },
+  );
 
   test("no faults occur after the fault phase, and robots converge before the deadline", () => {
     let faults = 0;
@@ -65,11 +99,10 @@ describe("swarm scenarios", () => {
 
   test("every kind of fault fires at least once", () => {
     const fired = new Map<string, number>(RULE_KINDS.map((kind) => [kind, 0]));
-    const wheel = new TimingWheel();
     let seed = 0;
     while (seed < 3000 && [...fired.values()].includes(0)) {
       const scenario = swarmScenario(DEFAULT_SCENARIO, String((seed += 1)));
-      const counts = simulate(scenario, { wheel, checked: false }).fired;
+      const counts = simulate(scenario, { checked: false }).fired;
       for (const [index, { kind }] of scenario.plan.rules.entries()) {
         fired.set(kind, fired.get(kind)! + counts[index]!);
       }
@@ -106,15 +139,6 @@ describe("run termination", () => {
 });
 
 describe("simulation options", () => {
-  test("reusing a timing wheel does not change the outcome", () => {
-    const wheel = new TimingWheel();
-    const scenario = swarmScenario(DEFAULT_SCENARIO, "3");
-    const alone = simulate(scenario);
-    expect(simulate(scenario, { wheel })).toEqual(alone);
-    simulate(swarmScenario(DEFAULT_SCENARIO, "4"), { wheel });
-    expect(simulate(scenario, { wheel })).toEqual(alone);
-  });
-
   test("ticks listed in skippedTicks do not run", () => {
     const robot = 1;
     const skippedTicks = [0, 1, 2].map((tick) => ({ robot, tick }));

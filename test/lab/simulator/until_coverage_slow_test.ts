@@ -3,7 +3,6 @@ import { expect, test } from "vitest";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import { swarmScenario } from "../../../lab/simulator/swarm.ts";
-import { TimingWheel } from "../../../lab/simulator/timing_wheel.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { TOPOLOGY_DEFAULTS, type TopologyChoice } from "../../../lib/gossip/topology.ts";
 import { chooseProtocol } from "../../../robots/protocols/choice.ts";
@@ -25,7 +24,6 @@ const TOPOLOGIES = Object.entries(TOPOLOGY_DEFAULTS).map(
 const file = compileProtocol(
   readProtocolFile(`${import.meta.dirname}/../../../bench/experiment_protocol.ts`),
 );
-const wheel = new TimingWheel();
 
 const SETTINGS = {
   "anti-entropy": {},
@@ -37,7 +35,7 @@ const SETTINGS = {
 } satisfies Record<string, Partial<RobotScenario>>;
 
 function expectSameReadings(scenario: RobotScenario, sharedState?: boolean): void {
-  const options = { wheel, protocolModule: scenario.protocol?.sha256 ? file : undefined };
+  const options = { protocolModule: scenario.protocol?.sha256 ? file : undefined };
   const whole = simulate(scenario, options);
   const label = `seed ${scenario.seed}`;
   for (const [index, [target, percent]] of TARGETS.entries()) {
