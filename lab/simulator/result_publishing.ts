@@ -123,7 +123,7 @@ export class ResultPublishing {
       onMismatch(robot);
       return;
     }
-    const generation = population.generations[robot]!;
+    const generation = population.generation(robot);
     const claim = { claimant: population.ids[robot]!, generation, digest: "" };
     this.#attempts.set(robot, {
       generation,

@@ -216,7 +216,7 @@ export class SecretGoal implements RunGoal {
     this.#done[robot] = 1;
     this.#doneCount += 1;
     // Publish the result in a separate event, because the robot is still in the middle of a tick.
-    const generation = this.#options.population.generations[robot]!;
+    const generation = this.#options.population.generation(robot);
     this.#options.wheel.schedule(
       this.#world.nowUs + LOOKAHEAD_US,
       EVENT.publish,
@@ -353,7 +353,7 @@ export class SecretGoal implements RunGoal {
    */
   #publish(kind: number, robot: number, generation: number): void {
     const { wheel, population } = this.#options;
-    if (population.generations[robot] !== generation || !this.#world.processes.isAlive(robot))
+    if (population.generation(robot) !== generation || !this.#world.processes.isAlive(robot))
       return;
     if (!this.#world.processes.isActive(robot)) {
       wheel.schedule(this.#world.nowUs + this.#gossipUs, kind, robot, generation);

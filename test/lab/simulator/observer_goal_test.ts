@@ -3,13 +3,18 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
+import type { SecretMessage } from "../../../lab/invariants/checker.ts";
 import { ROBOT_SHRINKER } from "../../../lab/replay/shrinker.ts";
 import { simulate, type SimulateOptions } from "../../../lab/simulator/simulate.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
 import { curveCsv } from "../../../lib/gossip/observation.ts";
+import { robotName } from "../../../lib/ids.ts";
 import { shrink } from "../../../lib/simulation/shrink.ts";
 import { Tally } from "../../../lib/simulation/tally.ts";
+import { encodeMessage } from "../../../robots/engine/envelope.ts";
+import { Draft } from "../../../robots/engine/message.ts";
 import { compileProtocol } from "../../../robots/protocols/compile.ts";
+import { secretCodec } from "../../../robots/secret/codec.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
 import { driveSync } from "../../support/drive_sync.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
@@ -119,6 +124,36 @@ describe("a robot", () => {
     const { values, outcome } = run(`${file}:rounds=20`, { killEveryMs: 200 });
     expect(outcome.generations).toBeGreaterThan(10);
     expect(values).toEqual({ least: 2010 });
+  });
+
+  test.for([{}, { sharedState: true }, { wire: true }])(
+    "shares no data with the sender, another recipient or a duplicate (%j)",
+    (options) => {
+      const handlers = `onTick() {
+        const data = { table: [{ uses: 0 }] };
+        for (const peer of robot.randomNeighbors(2)) robot.send(peer, "a", { data });
+        data.table[0].uses += 1;
+      },
+      onMessage({ data }) { state = Math.max(state, ++data.table[0].uses); }`;
+      const file = fileWith("{ uses: Math.max(...reports.values()) }", handlers);
+      const duplicates = '{"rules":[{"kind":"duplicate","rate":1,"copies":2}]}';
+      expect(run(file, { faults: duplicates }, options).values).toEqual({ uses: 1 });
+    },
+  );
+
+  test("sends as many bytes as its encoded messages have, whatever the length of its name", () => {
+    const data = { é: [0.1 + 0.2, -7, null], 12: "\n" };
+    const handlers = `onTick() {
+      if (state++ === 0) robot.send(robot.neighbors[0], "a", { data: ${JSON.stringify(data)} });
+    }`;
+    const { outcome } = run(fileWith("{}", handlers), { robots: 120, synchronous: true });
+    const empty: SecretMessage = new Draft();
+    const first = { ...empty, generation: 1, seq: 1, lamport: 1, name: "a", data };
+    const sizes = Array.from(
+      { length: 120 },
+      (_, robot) => encodeMessage({ ...first, from: robotName(robot) }, secretCodec(1)).length,
+    );
+    expect(outcome.bytes).toBe(sizes.reduce((sum, size) => sum + size));
   });
 
   test("reaches a robot that is not its neighbor only in an overlay", () => {

@@ -44,7 +44,7 @@ test("restarts a robot with its initial share and a new generation number", () =
   expect(robots.robot(1)).toBeUndefined();
   robots.begin(1, 2_000, 2);
   const first = robots.robot(1)!;
-  expect([first.id, first.generation, robots.generations[1]]).toEqual(["r2", 1, 1]);
+  expect([first.id, first.generation, robots.generation(1)]).toEqual(["r2", 1, 1]);
   expect([...robots.replica(1).known.values()]).toEqual(indexes(robots, 1));
   expect(robots.uptimeMs(1, 5_000)).toBe(3);
   const allWords = robots.words.map((value, index) => ({ index, value }));
@@ -55,7 +55,7 @@ test("restarts a robot with its initial share and a new generation number", () =
   robots.begin(1, 9_000, 9);
   const known = robots.replica(1).known.count;
   expect([robots.robot(1)!.generation, known]).toEqual([2, indexes(robots, 1).length]);
-  expect(robots.generations[0]).toBe(0);
+  expect(robots.generation(0)).toBe(0);
 });
 
 test("allows deleting a robot's share of the secret only if other copies exist", () => {
@@ -102,4 +102,13 @@ test("keeps each robot's state separate even though all robots share one object"
   expect(robots.robot(1)).toBeUndefined();
   robots.begin(1, 0, 0);
   expect([robots.robot(1)!.generation, robots.robot(0)!.generation]).toEqual([2, 1]);
+});
+
+test("names the robot that finds a conflicting word, although all robots share one replica", () => {
+  const robots = new Population({ ...DEFAULT_SCENARIO, robots: 3, words: 1, copies: 3 }, true);
+  for (let i = 0; i < 3; i++) robots.begin(i, 0, 0);
+  const source = { from: robots.ids[0]!, generation: 1, seq: 1 };
+  expect(() => robots.replica(1).merge([{ index: 0, value: new Uint8Array(1) }], source)).toThrow(
+    /\br2\b/,
+  );
 });

@@ -80,8 +80,8 @@ export const RUN_MUTANTS: readonly Mutant[] = [
   ...inFile("lab/simulator/population.ts", [
     {
       name: "generation-always-one",
-      find: "const generation = (this.generations[index]! += 1);",
-      replace: "const generation = (this.generations[index] = 1);",
+      find: "const generation = this.generation(index) + 1;",
+      replace: "const generation = 1;",
       description: "does not increment the generation, so message IDs repeat",
     },
     {
@@ -180,21 +180,21 @@ export const RUN_MUTANTS: readonly Mutant[] = [
   ...inFile("lab/simulator/processes.ts", [
     {
       name: "crash-stop-restarted",
-      find: "this.#states[robot] = DOWN_FOR_GOOD;",
-      replace: "this.#states[robot] = DOWN;",
+      find: "COLUMN.process, DOWN_FOR_GOOD);",
+      replace: "COLUMN.process, DOWN);",
       description: "restarts a robot that has crashed for good",
     },
     {
       name: "crash-is-permanent",
-      find: "this.#states[robot] = DOWN;",
-      replace: "this.#states[robot] = DOWN_FOR_GOOD;",
+      find: "COLUMN.process, DOWN);",
+      replace: "COLUMN.process, DOWN_FOR_GOOD);",
       description: "treats the crash of a survivor as permanent",
     },
     {
       name: "crash-not-restarted",
       find: "      if (!this.isAlive(robot)) this.begin(robot, nowUs);\n",
       replace:
-        "      if (!this.isAlive(robot)) this.#options.population.generations[robot]! += 1;\n",
+        "      if (!this.isAlive(robot)) this.#table.set(robot, COLUMN.generation, population.generation(robot) + 1);\n",
       description: "does not restart robots that are down when faults end",
     },
     {

@@ -1,0 +1,51 @@
+/**
+ * The numbers that the simulator keeps for each robot. They share one row, because in a large run
+ * every further place in memory would cost each tick and delivery another cache miss.
+ *
+ * @module
+ */
+
+/** Offsets in a row, in 32-bit integers. */
+export const COLUMN = {
+  /** Length of the name, which is part of every message's size. */
+  nameBytes: 0,
+  /** Number of starts. */
+  generation: 1,
+  /** Number of ticks, across restarts. */
+  ticks: 2,
+  /** Whether the process is up, paused or down. */
+  process: 3,
+  /** 1 if the protocol was idle after its last input. */
+  isIdle: 4,
+  /** 1 once the protocol has sent a message. */
+  hasSent: 5,
+} as const;
+
+export const COLUMN_COUNT = Object.keys(COLUMN).length;
+
+export class RobotTable {
+  readonly integers: Int32Array;
+  /** Length of a row in 32-bit integers. */
+  readonly width: number;
+
+  constructor(robots: number, width = COLUMN_COUNT) {
+    this.integers = new Int32Array(robots * width);
+    this.width = width;
+  }
+
+  get(robot: number, column: number): number {
+    return this.integers[robot * this.width + column]!;
+  }
+
+  set(robot: number, column: number, value: number): void {
+    this.integers[robot * this.width + column] = value;
+  }
+
+  /** Loads the rows of the first `count` of `robots` into the CPU cache, and returns a dummy value. */
+  prefetch(robots: Int32Array, count: number): number {
+    let sum = 0;
+    for (let i = 0; i < count; i++)
+      sum ^= this.get(robots[i]!, 0) ^ this.get(robots[i]!, this.width - 1);
+    return sum;
+  }
+}
