@@ -2,13 +2,17 @@
  * Measures the whole `hearsay experiment` command for one large run, including its startup and its
  * output files.
  *
- * The floor is a process that only calls `simulate()` without checkers. The protocol file sends the
- * same messages as the built-in push-pull exchange, so the difference is the cost of its interface.
- * It also compares the workers of `--queue` with the command's own threads.
+ * For averaging, the floor is a plain loop that runs the same protocol file, and only delivers messages.
+ *
+ * For anti-entropy, the floor is a process that only calls `simulate()` without checkers. Its protocol
+ * file sends the same messages as the built-in push-pull exchange, so the difference is the cost of the
+ * interface.
+ *
+ * This module also compares the workers of `--queue` with the command's own threads.
  *
  * @module
  */
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -26,9 +30,41 @@ import { interleave, ratio } from "./rounds.ts";
 import type { SimulatorRequest } from "./simulator_peer.ts";
 
 const PROTOCOL_FILE = join(import.meta.dirname, "experiment_protocol.ts");
+const AVERAGE_FILE = join(import.meta.dirname, "simulator_average.mjs");
+const PLAIN_LOOP = join(import.meta.dirname, "simulator_loop.mjs");
 
 /** The kernel keeps the peak, so polling can miss only what a process allocates as it exits. */
 const MEMORY_POLL_MS = 100;
+
+export const simulator: Benchmark = {
+  name: "simulator",
+  description: "a protocol file vs. a plain loop that runs it",
+  headlineRowCount: 1,
+  async run({ quick, progress }) {
+    const robots = quick ? 1000 : 50_000;
+    const protocol = `--protocol=${AVERAGE_FILE}`;
+    progress(`${figure(robots)} robots`);
+    // The first command fills the compile cache.
+    await runExperiment([protocol, "--robots=10"]);
+    const { ours, loop } = await interleave(
+      quick ? 1 : 5,
+      {
+        ours: () => cpuSecondsOf(() => runExperiment([protocol, `--robots=${robots}`])),
+        loop: () =>
+          cpuSecondsOf(async () => execFileSync(process.execPath, [PLAIN_LOOP, `${robots}`])),
+      },
+      { skipWarmUp: true },
+    );
+    const row = {
+      label: `CPU for 30 rounds of averaging, ${figure(robots)} robots`,
+      ours: `${figure(median(ours))} s`,
+      baseline: `${figure(median(loop))} s plain loop`,
+      ...ratio(ours, loop),
+      target: atMost(1.9),
+    };
+    return { rows: [row] };
+  },
+};
 
 export const experimentCpu: Benchmark = {
   name: "experiment:cpu",
@@ -178,7 +214,7 @@ async function cpuSecondsOf(runProcess: () => Promise<unknown>): Promise<number>
 
 async function runSimulation(robots: number): Promise<void> {
   const peer = new Peer("simulator_peer.ts", {});
-  await peer.request({ model: "engine", robots, seed: 1 } satisfies SimulatorRequest);
+  await peer.request({ robots } satisfies SimulatorRequest);
   await peer.end();
 }
 

@@ -1,0 +1,56 @@
+/**
+ * Runs the averaging protocol in a plain loop, and prints the observer's last result. The argument is
+ * the number of robots.
+ *
+ * It has the simulator's default timing in steps of 1 ms, but no copies, validation, byte counts,
+ * faults or seeds. It is JavaScript, so that it spends no time on stripping types.
+ *
+ * @module
+ */
+import protocol from "./simulator_average.mjs";
+
+const GOSSIP_MS = 100;
+const LATENCY_MS_MAX = 10;
+const WHEEL_SLOTS = 16;
+
+const robots = Number(process.argv[2]);
+const below = (bound) => Math.floor(Math.random() * bound);
+const arrivals = Array.from({ length: WHEEL_SLOTS }, () => []);
+const ticks = Array.from({ length: GOSSIP_MS }, () => []);
+const handlers = [];
+let current = 0;
+let nowMs = 0;
+let result;
+
+const robot = {
+  random: Math.random,
+  randomNeighbors() {
+    const peer = below(robots - 1);
+    return [peer < current ? peer + 1 : peer + 2];
+  },
+  send(to, name, { data }) {
+    const atMs = nowMs + 1 + below(LATENCY_MS_MAX);
+    arrivals[atMs % WHEEL_SLOTS].push({ to, from: current + 1, name, data });
+  },
+};
+
+for (current = 0; current < robots; current++) {
+  handlers.push(protocol.start(robot));
+  ticks[below(GOSSIP_MS)].push(current);
+}
+const observer = protocol.observe();
+for (; nowMs <= GOSSIP_MS * protocol.parameters.rounds; nowMs++) {
+  if (nowMs % GOSSIP_MS === 0) {
+    const reports = new Map();
+    for (current = 0; current < robots; current++)
+      reports.set(current + 1, handlers[current].report());
+    result = observer(reports);
+  }
+  for (const message of arrivals[nowMs % WHEEL_SLOTS]) {
+    current = message.to - 1;
+    handlers[current].onMessage(message);
+  }
+  arrivals[nowMs % WHEEL_SLOTS] = [];
+  for (current of ticks[nowMs % GOSSIP_MS]) handlers[current].onTick();
+}
+console.log(result);
