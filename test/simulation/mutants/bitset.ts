@@ -44,8 +44,8 @@ export const BITSET: readonly Mutant[] = inFile("robots/secret/bitset.ts", [
   },
   {
     name: "add-skips-copy-on-write",
-    find: "if (this.#shared) this.#unshare();",
-    replace: "",
+    find: "if (this.#shared) this.#unshare();\n    this.#setWord(",
+    replace: "this.#setWord(",
     description: "skips copy-on-write, so add() modifies earlier snapshots",
   },
   {
