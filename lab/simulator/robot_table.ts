@@ -40,12 +40,4 @@ export class RobotTable {
   set(robot: number, column: number, value: number): void {
     this.integers[robot * this.width + column] = value;
   }
-
-  /** Loads the rows of the first `count` of `robots` into the CPU cache, and returns a dummy value. */
-  prefetch(robots: Int32Array, count: number): number {
-    let sum = 0;
-    for (let i = 0; i < count; i++)
-      sum ^= this.get(robots[i]!, 0) ^ this.get(robots[i]!, this.width - 1);
-    return sum;
-  }
 }
