@@ -67,6 +67,18 @@ test("tells runs that converged before a crash from those that never did", LONG,
   );
 });
 
+test("replays an observer's violation in a run that has the file's default number of rounds", async () => {
+  enterTempDirectory();
+  writeFileSync(
+    "mine.js",
+    `export default { parameters: { rounds: 3 }, start: () => ({ report: () => 0 }),
+    observe: () => (_, round) => ({ violation: round === 3 && "too late" }) };`,
+  );
+  await run("--protocol mine.js --out a.json");
+  const { code, stdout } = await run("--replay a.json");
+  expect([code, stdout]).toEqual([1, expect.stringMatching(/too late[^]*trace matches/)]);
+});
+
 describe("anti-entropy", () => {
   test.each([
     ["exchange", "push-pull"],
