@@ -65,6 +65,8 @@ export interface ProtocolCheckSummary {
   readonly runsDiedOut?: number;
   /** Mean fraction of a stream's expected deliveries that happened by the end of its cool-down. */
   readonly delivered?: number;
+  /** Present if `delivered` is only a lower bound, because gossip was still under way. Raise `coolDownMs`. */
+  readonly isCutOff?: true;
 }
 
 /** The smallest case that was found for the first failing seed. */
@@ -190,6 +192,7 @@ function summaryOf(
     faultsFired: Object.fromEntries(fired),
     ...(hasWinner(base) && { runsDiedOut: tally.runsDiedOut }),
     ...(deliveries && { delivered: deliveries.delivered }),
+    ...(deliveries?.isCutOff && deliveries.delivered < 1 && { isCutOff: true }),
   };
 }
 

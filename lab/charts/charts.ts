@@ -25,8 +25,10 @@ import {
   chartedCosts,
   type CombinationSummary,
   costPeriods,
+  cutOffOf,
   describeMeasure,
   explainCosts,
+  explainCutOff,
   type ExperimentSummary,
   type Factor,
   formatMeasure,
@@ -66,11 +68,15 @@ export function chartFigure(summary: ExperimentSummary, name: ChartName, view: C
   const showsCosts =
     name === "cost" ||
     (name === "measurement" && measureOf(resolved.measure, summary).kind === "cost");
-  const figure = CHARTS[kind](showsCosts ? withCostPeriods(summary) : summary, resolved);
+  const { measures, ...figure } = CHARTS[kind](
+    showsCosts ? withCostPeriods(summary) : summary,
+    resolved,
+  );
   const marks = figure.panels.flatMap((panel) => panel.marks);
   const notes = [
     marks.length === 0 && "No run has finished.",
     showsCosts && explainCosts(summary),
+    explainCutOff(summary, measures),
     describeSample(summary, kind),
     kind !== "curve" &&
       summary.combinations.some(
@@ -98,7 +104,7 @@ export function chartFigure(summary: ExperimentSummary, name: ChartName, view: C
     ...figure,
     title,
     subtitle: summary.settings.join(" · "),
-    notes: notes.filter((note) => note !== false),
+    notes: notes.filter((note) => typeof note === "string"),
   };
 }
 
@@ -119,7 +125,10 @@ function defaultCost(summary: ExperimentSummary, measure: MeasureName): MeasureN
   return chartedCosts(summary)[0] ?? "messages_per_robot";
 }
 
-type ChartContent = Omit<Figure, "subtitle" | "notes">;
+interface ChartContent extends Omit<Figure, "subtitle" | "notes"> {
+  /** The measurements whose final values the chart shows. */
+  readonly measures: readonly MeasureName[];
+}
 
 const CHARTS = {
   measurement: measurementChart,
@@ -198,6 +207,7 @@ function measurementChart(summary: ExperimentSummary, view: ResolvedView): Chart
   });
   return {
     ...layout,
+    measures: [measure],
     title: titleOf(summary, [measure], along),
     x: factorAxis(along, view.isLogX),
     y: measureAxis(summary, measure, layout.panels, 1, view.isLogY),
@@ -237,7 +247,7 @@ function coverageChart(summary: ExperimentSummary, view: ResolvedView): ChartCon
     false,
   );
   const title = summary.isStream ? "coverage against the age of a word" : "coverage over time";
-  return { ...layout, title, x, y };
+  return { ...layout, measures: ["delivered"], title, x, y };
 }
 
 /** Draws a rise of more than one percent as a step, because it happened at once, as in a synchronous round. */
@@ -299,6 +309,7 @@ function curveChart(summary: ExperimentSummary, view: ResolvedView): ChartConten
   const label = isInRounds ? `time (rounds of ${formatDuration(gossipMs)})` : "time (ms)";
   return {
     ...layout,
+    measures: [],
     title: `observed ${measure} over time`,
     x: valueAxis(
       label,
@@ -350,6 +361,7 @@ function costChart(summary: ExperimentSummary, view: ResolvedView): ChartContent
   });
   return {
     ...layout,
+    measures: [y, x],
     title: titleOf(summary, [y, x], along),
     x: measureAxis(summary, x, layout.panels, 0, view.isLogX),
     y: measureAxis(summary, y, layout.panels, 1, view.isLogY ?? (isResidue || undefined)),
@@ -418,7 +430,10 @@ function meanMark(
   const count = unreached
     ? unreached + (row.mode === "real" ? " real" : "")
     : formatCount(row, runs);
-  const label = [name, isPartial && count].filter(Boolean).join(": ");
+  const cutOff = measures.map((measure) => cutOffOf(row, measure)).find(Boolean);
+  // A name that is the formatted mean has its mark already.
+  const isMarked = runs === 0 || name === formatMeasure(row, measures[0]!);
+  const label = [name, !isMarked && cutOff, isPartial && count].filter(Boolean).join(": ");
   if (runs === 0) return { kind: "missing", points, label };
   const values = measures.map((measure) => `${measure} ${formatMeasure(row, measure)}`);
   const mark = {

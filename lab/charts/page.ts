@@ -14,6 +14,7 @@ import {
   describeMeasure,
   type ExperimentSummary,
   explainCosts,
+  explainCutOff,
   formatMeasure,
   formatUnreached,
   measureNames,
@@ -92,7 +93,7 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
         Each value is a mean with its 95% confidence
         interval${curves || summary.isStream ? "" : ", which is Wilson's for a probability"}. If
         only some runs have a value, their count follows it. ${explainCosts(summary)}
-        ${summary.isStream && UNREACHED_NOTE}
+        ${summary.isStream && UNREACHED_NOTE} ${explainCutOff(summary, measures)}
       </p>
       <div class="wide" tabindex="0">
         <table>

@@ -112,6 +112,11 @@ export interface MeanEstimate {
    */
   readonly interval: readonly [low: number, high: number] | null;
   /**
+   * Number of runs that ended before this value was final, if any did. The mean is then a lower bound,
+   * except that it is an upper bound for `residue`, and neither for an observer's number.
+   */
+  readonly runsCutOff?: number;
+  /**
    * The values of the runs that the charts draw, with null for a run that has none. All estimates of
    * a combination list the same runs in the same order.
    */
@@ -271,7 +276,7 @@ export function costPeriods({ combinations }: ExperimentSummary): CostPeriod[] {
 /** Returns a sentence that says what the costs of an experiment include. */
 export function explainCosts(summary: ExperimentSummary): string {
   if (summary.isStream)
-    return `Costs are those of the ${summary.hasPermanentCrashes ? "survivors" : "robots"} after the warm-up, divided by the deliveries.`;
+    return `Costs are those of the ${summary.hasPermanentCrashes ? "survivors" : "robots"} from the warm-up until gossip stopped or converged, divided by the deliveries.`;
   const periods = costPeriods(summary);
   const start = `Costs are per ${summary.hasPermanentCrashes ? "survivor" : "robot"}`;
   if (summary.observedNames) return `${start}, until the last observation.`;
@@ -279,6 +284,13 @@ export function explainCosts(summary: ExperimentSummary): string {
     return `${start}: "total" counts until gossip stopped, and "to converge" only until the run converged.`;
   return `${start}, ${periods[0] === "total" ? "in total until gossip stopped" : "until the run converged"}.`;
 }
+
+/** Checks whether a combination's protocol has no `onTick`, so that its runs have a time but no rounds. */
+export function lacksTicks({ estimates }: Pick<CombinationSummary, "estimates">): boolean {
+  return estimates.time_ms !== undefined && estimates.rounds === undefined;
+}
+
+export const NO_TICKS_NOTE = "A protocol without onTick has no rounds, so compare its time.";
 
 /** Explains {@linkcode formatUnreached}. */
 export const UNREACHED_NOTE =
@@ -292,13 +304,40 @@ export function formatUnreached(
   return runsUnreached?.[name] ? `∞ in ${runsUnreached[name]}/${runs}` : undefined;
 }
 
-/** Formats a combination's estimate of a measurement, which must exist. */
-export function formatMeasure(
+/** Says how a mean depends on where its runs ended, or returns `undefined` if it does not. */
+export function cutOffOf(
   { estimates, observed }: CombinationSummary,
   name: MeasureName,
-): string {
-  const estimate = estimates[name]!;
-  return observed?.curves[name] ? formatObservedEstimate(estimate) : formatEstimate(estimate);
+): "lower bound" | "upper bound" | "cut off" | undefined {
+  if (!estimates[name]?.runsCutOff) return undefined;
+  if (observed?.curves[name]) return "cut off";
+  return name === "residue" ? "upper bound" : "lower bound";
+}
+
+/** Explains the marks of {@linkcode cutOffOf}, or returns `undefined` if none of the measurements has one. */
+export function explainCutOff(
+  summary: ExperimentSummary,
+  measures: readonly MeasureName[],
+): string | undefined {
+  if (!summary.combinations.some((row) => measures.some((name) => cutOffOf(row, name))))
+    return undefined;
+  if (summary.observedNames)
+    return "Some runs were cut off before the observer was done, so their totals are only lower bounds (≥); raise the protocol's parameter rounds.";
+  const start =
+    "Some runs were cut off while gossip was under way, which leaves only a lower bound (≥)";
+  if (summary.isStream) return `${start}; raise --cool-down.`;
+  return `${start} or an upper bound (≤); raise --timeout, or --deadline if the faults end.`;
+}
+
+/** Formats a combination's estimate of a measurement, which must exist, and marks a bound. */
+export function formatMeasure(row: CombinationSummary, name: MeasureName): string {
+  const estimate = row.estimates[name]!;
+  const text = row.observed?.curves[name]
+    ? formatObservedEstimate(estimate)
+    : formatEstimate(estimate);
+  const mark = cutOffOf(row, name);
+  if (mark === undefined) return text;
+  return mark === "cut off" ? `${text} (cut off)` : `${mark === "lower bound" ? "≥" : "≤"} ${text}`;
 }
 
 /** Formats an estimate as `9.42 ± 0.31`, or as `0.900 [0.596, 0.982]` if its interval is asymmetric. */

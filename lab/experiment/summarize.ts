@@ -13,6 +13,7 @@ import {
   measureNames,
   type MeasureName,
   measureOf,
+  NO_TICKS_NOTE,
   statusesOf,
 } from "../charts/summary.ts";
 import { costPeriodOf, isObserved, isStream } from "./combination.ts";
@@ -71,7 +72,7 @@ export function summarize(
     chosenMeasure ??
     (subject.observedNames && firstInformative([...subject.observedNames, "rounds"], allRows)) ??
     (subject.isStream && highestLatency(batches, journal)) ??
-    (missesSurvivors ? "delivered" : "rounds");
+    (missesSurvivors ? "delivered" : lacksRounds(allRows) ? "time_ms" : "rounds");
   const rankOf = ({ values }: ExperimentRow): number => values[measure] ?? -Number.MAX_VALUE;
   // An observer's number may have the name of a parameter that the experiment varies.
   const factorName = (name: string): string =>
@@ -150,9 +151,16 @@ export function subjectOf(
 function highestLatency(batches: readonly RunBatch[], journal: RowJournal): MeasureName {
   const hasMean = (name: MeasureName): boolean =>
     batches.some((batch) =>
-      journal.rowsOf(batch).every(({ values }) => values[name] !== undefined),
+      journal
+        .rowsOf(batch)
+        .every(({ values, cutOff }) => values[name] !== undefined && !cutOff?.includes(name)),
     );
   return ["p99_latency_ms", "p50_latency_ms"].find(hasMean) ?? "delivered";
+}
+
+/** Checks for a run that has converged without rounds, because its protocol has no ticks. */
+function lacksRounds(rows: readonly ExperimentRow[]): boolean {
+  return rows.some(({ values }) => values.time_ms !== undefined && values.rounds === undefined);
 }
 
 /** Prefers a measurement that varies. If every election ends with one leader, its rounds say more. */
@@ -185,8 +193,10 @@ function summarizeRows(
     const valueMax = kind === "reliability" ? 1 : Infinity;
     const valueMin = kind === "observed" ? -Infinity : 0;
     const isProbability = kind === "reliability" && name === "reached_all";
+    const runsCutOff = rows.filter(({ cutOff }) => cutOff?.includes(name)).length;
     estimates[name] = {
       ...(isProbability ? estimateProbability(values) : estimateMean(values, valueMax, valueMin)),
+      ...(runsCutOff > 0 && { runsCutOff }),
       sample: drawn.map((row) => row.values[name] ?? null),
     };
   }
@@ -313,6 +323,7 @@ function describeProblems(
             .filter(Boolean)
             .join(" ")
         : `${unsuccessful} did not converge: ${causes.join(", ")}. Means of the rounds, time or costs to converge omit such runs.`),
+    measure === "rounds" && lacksRounds(rows) && NO_TICKS_NOTE,
     measureOf(measure, subject).kind === "observed" &&
       rows.every(({ values }) => values[measure] === undefined) &&
       `No run ended with a value for ${measure}.`,

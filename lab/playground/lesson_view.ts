@@ -9,7 +9,7 @@ import type { GossipResult } from "../../lib/gossip/result.ts";
 import { CurveSketch } from "../../ui/web/curve_sketch.ts";
 import { type Html, html } from "../../ui/web/html.ts";
 import { coverageByAgeChart, observationCharts } from "../../ui/web/observation_charts.ts";
-import { describeDieOut } from "../../lib/gossip/measurements.ts";
+import { describeDieOut, describeReading } from "../../lib/gossip/measurements.ts";
 import { element, find } from "../../ui/web/client/dom.ts";
 import { convergedAtS, type Panel } from "../../ui/web/client/player.ts";
 import type { SimulatedRun } from "./simulator.ts";
@@ -129,6 +129,11 @@ function resultElement({ name, run, outcome }: PlayedRun): HTMLElement {
       "failed",
     );
   const subject = name === "" ? "This run" : `${name}:`;
+  if (rounds !== undefined && result?.measurements?.hasTicks === false)
+    return element(
+      "span",
+      `${subject} converges ${describeReading(result.measurements.all, result.measurements)}.`,
+    );
   if (rounds !== undefined)
     return element(
       "span",

@@ -117,7 +117,11 @@ export function planOf(settings: Settings, protocol = protocolOf(settings)): Pla
     // The commands refuse --copies for a built-in protocol with an observer.
     copies: protocol.isObserved ? defaultCopies(survivors) : 1,
     plan: { rules },
-    ...(rules.length > 0 && { faultsMs: limitMs, heal: false }),
+    // Only a promise has a deadline, and faults would prevent that from applying.
+    ...((rules.length > 0 || (hasWinner(base) && !protocol.promisesConvergence)) && {
+      faultsMs: limitMs,
+      heal: false,
+    }),
   };
   if (!hasWinner(scenario)) checkMeasuredRun(scenario, survivors);
   const options: SettingValues = {

@@ -9,6 +9,7 @@ import type { GossipResult, GossipTotals } from "../../lib/gossip/result.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
 import type { ProtocolModule } from "../../robots/protocols/choice.ts";
+import type { SecretMessage } from "../invariants/checker.ts";
 import type { Medium } from "./medium.ts";
 import type { Population } from "./population.ts";
 import type { SimulatedProcesses } from "./processes.ts";
@@ -36,6 +37,8 @@ export interface WorldState {
   readonly isHealed: boolean;
   /** Whether the faults last for the whole run. */
   readonly neverHeals: boolean;
+  /** Whether robots keep being killed or paused until the end. */
+  readonly hasEndlessOutages: boolean;
   /** Whether a permanent crash is still to come. */
   readonly hasPendingCrashes: boolean;
   /** The indexes of all robots, in the order in which visiting them is fastest. */
@@ -84,6 +87,8 @@ export interface RunGoal {
   onExit?(robot: number): void;
   /** A robot has sent a message, or has started its protocol. */
   onGossip?(): void;
+  /** A robot has sent or received a message. */
+  onMessage?(message: SecretMessage): void;
   /** All robots are idle, and no message is in flight. */
   onGossipStopped?(): void;
   /** A message has brought a robot a word that it lacked. */

@@ -5,7 +5,6 @@
  * @module
  */
 import type { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
-import { isOutageRule } from "../../lib/faults/plan.ts";
 import { coverageTimes, type DieOut, measure } from "../../lib/gossip/measurements.ts";
 import type { RunEnding } from "../../lib/gossip/result.ts";
 import { SPLIT_ROUNDS_MAX } from "../../robots/protocols/choice.ts";
@@ -69,11 +68,7 @@ export class SecretGoal implements RunGoal {
     this.#crashes = population.crashes;
     this.#gossipUs = Math.round(scenario.gossipMs * 1000);
     this.#healUs = Math.round(scenario.faultsMs * 1000);
-    this.#hasEndlessOutages =
-      this.#world.neverHeals &&
-      scenario.plan.rules.some(
-        (rule) => isOutageRule(rule) && "everyMs" in rule && rule.untilMs === undefined,
-      );
+    this.#hasEndlessOutages = world.hasEndlessOutages;
     this.#stopsDespiteOutages = this.#hasEndlessOutages && !scenario.protocol.promisesConvergence;
     this.#targetCoverage = scenario.protocol.promisesConvergence
       ? (options.untilCoverage ?? Infinity)
@@ -149,15 +144,17 @@ export class SecretGoal implements RunGoal {
     const { samples } = this.#world.timeline;
     const { survivors } = this.#crashes;
     const robotsEverComplete = this.#secretFlags.filter((flags) => flags !== 0).length;
+    const hasStopped = this.#world.activity?.hasStopped ?? false;
     const run = {
       robots: survivors,
       robotsEverComplete,
       delivered: robotsEverComplete === survivors ? 1 : population.delivered(),
       gossipMs: scenario.gossipMs,
       startedAtMs: 0,
+      isFinal: hasStopped || this.#dieOut !== undefined,
+      hasTicks: population.runner?.hasTicks,
     };
     const measurements = measure(samples, run);
-    const hasStopped = this.#world.activity?.hasStopped ?? false;
     return {
       rounds: this.#hasConverged ? measurements.all?.rounds : undefined,
       result: { ending: this.#ending, measurements, diedOut: this.#dieOut ?? null, hasStopped },

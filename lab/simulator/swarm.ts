@@ -19,6 +19,7 @@ import {
   survivorsMin,
 } from "../../lib/faults/permanent_crashes.ts";
 import { familyOf, type Rule, RULE_KINDS, type RuleKind } from "../../lib/faults/plan.ts";
+import { VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
 import { SwarmRandom } from "../../lib/simulation/swarm_random.ts";
 import { convergenceRounds, type RobotScenario, storedEdgesMax } from "./scenario.ts";
 import { drawRule, withRandomWindow } from "../../lib/simulation/swarm_rules.ts";
@@ -45,6 +46,12 @@ export type Adjustable = (typeof ADJUSTABLE)[number];
 
 /** Rounds allowed for each further update of a large secret. A robot gets about one per round. */
 const ROUNDS_PER_UPDATE = 4;
+
+/**
+ * The default time limit of a run without a deadline, as a multiple of the rounds that anti-entropy
+ * may take without faults. It is ample for 90% loss.
+ */
+export const TIME_LIMIT_FACTOR = 50;
 
 const RULES_MIN = 2;
 const RULES_MAX = 8;
@@ -160,18 +167,21 @@ function maybeAddWindow(rule: Rule, random: SwarmRandom): Rule {
  * Returns the number of gossip periods allowed for convergence once faults end. This includes time
  * for any remaining injected delays. `quietMs` is counted twice, because a backward clock jump can
  * restart a robot's quiet period. A run that needs neither a winner nor convergence gets 0.
+ * Only a promise has a deadline, so any other protocol gets a much longer time limit in which to stop.
  */
 export function roundsAllowed(scenario: Omit<RobotScenario, "convergenceRoundsMax">): number {
   if (!hasWinner(scenario) && !scenario.protocol.promisesConvergence) return 0;
   const { robots, gossipMs, quietMs, faultsMs, latencyMs, latencyJitterMs } = scenario;
   const extraMs = 2 * quietMs + faultsMs + latencyMs + latencyJitterMs;
-  return (
+  const rounds =
     convergenceRounds(robots) +
     topologyRounds(scenario) +
     transferRounds(scenario) +
     networkRounds(scenario) +
-    Math.ceil(extraMs / gossipMs)
-  );
+    Math.ceil(extraMs / gossipMs);
+  if (scenario.protocol.promisesConvergence) return rounds;
+  const roundsMax = Math.floor(VIRTUAL_MS_MAX / 2 / gossipMs);
+  return Math.max(rounds, Math.min(TIME_LIMIT_FACTOR * rounds, roundsMax));
 }
 
 /**

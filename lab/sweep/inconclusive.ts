@@ -75,10 +75,14 @@ function checkMeasuredRuns({ protocol, plan }: RobotScenario, tally: Tally): str
 }
 
 /** Names the limit that ended a run without a violation, and the way past it. */
-function describeLimit({ heal, faultsMs, protocol }: RobotScenario): string {
+function describeLimit({ heal, faultsMs, protocol, plan }: RobotScenario): string {
+  const advice =
+    plan.rules.length > 0
+      ? "end any faults with --fault-duration"
+      : "check that the robots become idle";
   if (heal === false)
-    return `at the time limit of ${formatDuration(faultsMs)}; end any faults with --fault-duration, or increase --timeout`;
+    return `at the time limit of ${formatDuration(faultsMs)}; ${advice}, or increase --timeout`;
   if (!protocol.promisesConvergence)
-    return "at the deadline; check that the robots become idle, or increase --deadline";
+    return "at the time limit; check that the robots become idle, or increase --deadline";
   return `when virtual time ended after ${formatDuration(VIRTUAL_MS_MAX)}; reduce --gossip-interval`;
 }

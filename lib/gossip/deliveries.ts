@@ -5,7 +5,7 @@
  * @module
  */
 import { formatDuration, formatThousands, pluralize } from "../format.ts";
-import type { Reading } from "./measurements.ts";
+import { type Reading, samplePeriodMs, type TimelineSample } from "./measurements.ts";
 
 /** The times at which words are published, one after another. */
 export interface WordStream {
@@ -39,6 +39,11 @@ export interface DeliveryMeasurements {
   readonly count: number;
   /** `count` as a fraction of `expected`. */
   readonly delivered: number;
+  /**
+   * Whether gossip was still under way at the end. If deliveries are missing, `delivered` is then only
+   * a lower bound, and there are no costs. Otherwise, the costs are lower bounds.
+   */
+  readonly isCutOff: boolean;
   /** Number of words without any delivery, such as those whose publisher stayed down. */
   readonly undeliveredWords: number;
   /** The median latency. A missing delivery is infinitely late, so this is null if half are missing. */
@@ -47,9 +52,9 @@ export interface DeliveryMeasurements {
   readonly p99Ms: number | null;
   /** The other copies of words that survivors received, per delivery. Null without any delivery. */
   readonly duplicates: number | null;
-  /** Bytes that survivors sent after the warm-up, per delivery. Null without any delivery. */
+  /** Bytes that survivors sent from the warm-up until gossip stopped, per delivery. Null without any. */
   readonly bytes: number | null;
-  /** The ages at which 1%, 2% and so on of `expected` had happened, as far as the run got. */
+  /** The ages at which 1%, 2% and so on of `expected` had happened, as far as they are known. */
   readonly coverageMs: readonly number[];
   /** The survivors' ticks and costs in the whole run, including the warm-up. */
   readonly totals: Reading;
@@ -68,12 +73,18 @@ export interface DeliveryTallyOptions {
   readonly shares: ReadonlyMap<number, readonly number[]>;
 }
 
-/** The costs of a stream, which the survivors' timeline has counted. */
-export interface StreamCosts {
+/** The work of the survivors in a stream. */
+export interface StreamWork {
   /** Bytes sent from the end of the warm-up on. */
   readonly bytes: number;
-  /** Words that were received by a robot that had them at that time. */
-  readonly redundantWords: number;
+  /** The survivors' timeline, in milliseconds since time zero. */
+  readonly samples: readonly TimelineSample[];
+  /**
+   * The time at which gossip stopped, apart from upkeep, or `Infinity` if it was still under way at the
+   * end. A protocol that promises convergence may never stop, so its time is 0 once no delivery is left
+   * to make. The costs count until this time or the last delivery, so the cool-down does not affect them.
+   */
+  readonly stoppedAtMs: number;
   readonly totals: Reading;
 }
 
@@ -94,8 +105,8 @@ export class DeliveryTally {
   /** Whether each word has had a delivery. */
   readonly #isDelivered: Uint8Array;
   #count = 0;
-  /** Words that a robot has learned although that was no delivery, as after a restart. */
-  #repeats = 0;
+  /** Words that a robot has learned although that was no delivery, as after a restart, by millisecond. */
+  readonly #repeats = new Map<number, number>();
 
   constructor(options: DeliveryTallyOptions) {
     const { stream, wordCount, robots, crashes, shares } = options;
@@ -115,6 +126,11 @@ export class DeliveryTally {
     return this.#count;
   }
 
+  /** Number of words that have had no delivery so far. */
+  get undeliveredWords(): number {
+    return this.#isDelivered.filter((flag) => flag === 0).length;
+  }
+
   /**
    * Records that a message has brought a robot a word that it lacked. Calls may come in any order.
    *
@@ -128,35 +144,60 @@ export class DeliveryTally {
     const earlierMs = this.#latenciesMs[at]!;
     if (earlierMs !== OWN_WORD) this.#isDelivered[word] = 1;
     if (earlierMs === Infinity) this.#count += 1;
-    else this.#repeats += 1;
+    else {
+      const repeatedAtMs = Math.floor(Math.max(atMs, publishAtMs(stream, word) + earlierMs));
+      this.#repeats.set(repeatedAtMs, (this.#repeats.get(repeatedAtMs) ?? 0) + 1);
+    }
     // The clocks of real robots agree only to about a millisecond.
     const latencyMs = Math.max(0, atMs - publishAtMs(stream, word));
     if (latencyMs < earlierMs) this.#latenciesMs[at] = latencyMs;
   }
 
   /** Computes the measurements. Times, duplicates and bytes have three decimals. */
-  measure({ bytes, redundantWords, totals }: StreamCosts): DeliveryMeasurements {
+  measure(work: StreamWork): DeliveryMeasurements {
     const { expected, count } = this;
+    const isCutOff = work.stoppedAtMs > this.#endMs;
+    const mayDeliverMore = isCutOff && count < expected;
+    // A delivery that is still to come takes longer than the cool-down, so it can move a later percentile.
+    const knownMsMax = mayDeliverMore ? this.#options.stream.coolDownMs : Infinity;
     const sorted = this.#latenciesMs.toSorted();
     const first = sorted.lastIndexOf(OWN_WORD) + 1;
     const coverageMs: number[] = [];
     for (let percentile = 1; percentile <= 100; percentile++) {
       const rank = Math.ceil((percentile * expected) / 100);
-      if (rank > 0 && rank <= count) coverageMs.push(round(sorted[first + rank - 1]!));
+      const ageMs = sorted[first + rank - 1]!;
+      if (rank > 0 && rank <= count && ageMs <= knownMsMax) coverageMs.push(round(ageMs));
     }
+    const costs = count === 0 || mayDeliverMore ? undefined : this.#costsOf(work);
     return {
       survivors: this.#options.crashes.survivors,
       expected,
       count,
       delivered: count === expected ? 1 : count / expected,
-      undeliveredWords: this.#isDelivered.filter((flag) => flag === 0).length,
+      isCutOff,
+      undeliveredWords: this.undeliveredWords,
       p50Ms: coverageMs[P50_INDEX] ?? null,
       p99Ms: coverageMs[P99_INDEX] ?? null,
-      duplicates: count === 0 ? null : round((redundantWords + this.#repeats) / count),
-      bytes: count === 0 ? null : round(bytes / count),
+      duplicates: costs ? round(costs.duplicates / count) : null,
+      bytes: costs ? round(costs.bytes / count) : null,
       coverageMs,
-      totals,
+      totals: work.totals,
     };
+  }
+
+  #costsOf({ bytes, samples, stoppedAtMs }: StreamWork): { bytes: number; duplicates: number } {
+    const { stream, robots } = this.#options;
+    const untilMs = this.#latenciesMs.reduce((lastMs, latencyMs, at) => {
+      if (latencyMs === Infinity) return lastMs;
+      return Math.max(lastMs, publishAtMs(stream, Math.floor(at / robots)) + latencyMs);
+    }, stoppedAtMs);
+    const costs = { bytes, duplicates: 0 };
+    for (const sample of samples) {
+      if (sample.atMs - samplePeriodMs(sample.atMs) >= untilMs) costs.bytes -= sample.bytes;
+      else costs.duplicates += sample.redundantWords;
+    }
+    for (const [atMs, repeats] of this.#repeats) if (atMs <= untilMs) costs.duplicates += repeats;
+    return costs;
   }
 }
 
@@ -187,6 +228,16 @@ export function describeStream(stream: WordStream, wordCount: number): string {
 export const NO_WORD_SENT =
   'no word was ever sent; a protocol gets each word to publish in onMessage, as a message named "publish"';
 
+/** Says which figures of a stream depend on where it ended, or returns `undefined` if none does. */
+export function describeCutOff({
+  isCutOff,
+  delivered,
+}: Pick<DeliveryMeasurements, "isCutOff" | "delivered">): string | undefined {
+  if (!isCutOff) return undefined;
+  const bounds = delivered < 1 ? "delivered is a lower bound" : "the costs are lower bounds";
+  return `gossip was still under way at the end, so ${bounds}; raise --cool-down (a protocol file with onTick also needs isIdle)`;
+}
+
 /** Returns the reason for the ending of a stream that has run to its end. */
 export function describeStreamEnd({ coolDownMs }: WordStream): string {
   return `measured until ${formatDuration(coolDownMs)} after the last word`;
@@ -196,30 +247,40 @@ export function describeStreamEnd({ coolDownMs }: WordStream): string {
 export function describeDeliveries(
   deliveries: Omit<DeliveryMeasurements, "coverageMs" | "totals">,
 ): [label: string, text: string][] {
-  const { expected, count, delivered, p50Ms, p99Ms, duplicates, bytes } = deliveries;
-  const { undeliveredWords } = deliveries;
+  const { expected, count, p50Ms, p99Ms, duplicates, bytes } = deliveries;
+  const { undeliveredWords, isCutOff } = deliveries;
   const lost =
     undeliveredWords > 0 ? `; ${pluralize(undeliveredWords, "word")} had no delivery` : "";
+  const late = isCutOff ? "not reached by the end" : "not reached";
+  const [median, p99] = [p50Ms, p99Ms].map((ms) => (ms === null ? late : formatLatency(ms)));
   const rows: [string, string][] = [
     [
       "delivered",
-      `${formatDelivered(delivered)} (${formatThousands(count)} of ${formatThousands(expected)})${lost}`,
+      `${formatDelivered(deliveries)} (${formatThousands(count)} of ${formatThousands(expected)})${lost}`,
     ],
-    ["latency", `median ${formatLatency(p50Ms)}, 99th percentile ${formatLatency(p99Ms)}`],
+    ["latency", `median ${median}, 99th percentile ${p99}`],
   ];
-  if (duplicates === null || bytes === null) return rows;
-  const cost = `${duplicates.toFixed(2)} duplicates and ${formatThousands(Math.round(bytes))} bytes per delivery`;
-  return [...rows, ["cost", cost]];
+  if (duplicates !== null && bytes !== null) {
+    const cost = `${duplicates.toFixed(2)} duplicates and ${formatThousands(Math.round(bytes))} bytes per delivery`;
+    rows.push(["cost", isCutOff ? `at least ${cost}` : cost]);
+  }
+  const cutOff = describeCutOff(deliveries);
+  return cutOff === undefined ? rows : [...rows, ["cut off", cutOff]];
 }
 
-/** Formats the delivered fraction so that only all deliveries are `100%`. */
-export function formatDelivered(fraction: number): string {
-  return `${fraction > 0.9999 ? Math.floor(1e7 * fraction) / 1e5 : Number((100 * fraction).toPrecision(4))}%`;
+/** Formats the delivered fraction so that only all deliveries are `100%`, and marks a lower bound. */
+export function formatDelivered({
+  delivered,
+  isCutOff,
+}: Pick<DeliveryMeasurements, "delivered" | "isCutOff">): string {
+  const percentage =
+    delivered > 0.9999
+      ? Math.floor(1e7 * delivered) / 1e5
+      : Number((100 * delivered).toPrecision(4));
+  return `${isCutOff && delivered < 1 ? "at least " : ""}${percentage}%`;
 }
 
-/** Formats a percentile of the latency, which is null if too many deliveries are missing. */
-function formatLatency(latencyMs: number | null): string {
-  if (latencyMs === null) return "not reached";
+function formatLatency(latencyMs: number): string {
   return latencyMs < 10 ? `${Number(latencyMs.toPrecision(2))} ms` : formatDuration(latencyMs);
 }
 

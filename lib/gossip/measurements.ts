@@ -6,6 +6,7 @@
  */
 import { formatDuration, formatThousands, percent } from "../format.ts";
 import type { Upload, UploadCounts } from "./network.ts";
+import type { RunEnding } from "./result.ts";
 
 /** The percentage of the robots that must have the secret at each milestone. */
 const MILESTONES = { p50: 50, p90: 90, p99: 99, all: 100 } as const;
@@ -56,6 +57,13 @@ export interface GossipMeasurements extends Readonly<Record<Milestone, Reading |
    * Null if a real run cannot tell.
    */
   readonly delivered: number | null;
+  /**
+   * Whether the run ended while gossip could still reach a robot that lacked words. `delivered` is then
+   * only a lower bound, and `residue` an upper bound.
+   */
+  readonly isCutOff: boolean;
+  /** False if the protocol has no `onTick`. Its rounds then only restate the time, so no display shows them. */
+  readonly hasTicks: boolean;
 }
 
 /**
@@ -123,6 +131,13 @@ const COUNTERS = Object.keys(new TimelineSample(0)).filter(
 /** A timeline gets ten times coarser after this many periods, so a day has fewer than 50,000. */
 const PERIODS_MAX = 10_000;
 
+/** Returns the length of the period that a sample covers, given its time since the timeline's origin. */
+export function samplePeriodMs(ageMs: number): number {
+  let periodMs = 1;
+  while (ageMs > PERIODS_MAX * periodMs) periodMs *= 10;
+  return periodMs;
+}
+
 /** Samples in chronological order: one per millisecond at first, and then to four digits. */
 export class GossipTimeline {
   readonly samples: TimelineSample[] = [];
@@ -132,8 +147,7 @@ export class GossipTimeline {
   /** Returns the sample that covers `timeMs`, for the caller to add to. Times may come in any order. */
   at(timeMs: number): TimelineSample {
     const { samples, originMs } = this;
-    let periodMs = 1;
-    while (timeMs - originMs > PERIODS_MAX * periodMs) periodMs *= 10;
+    const periodMs = samplePeriodMs(timeMs - originMs);
     const atMs = Math.ceil(timeMs / periodMs) * periodMs;
     let index = samples.length;
     while (index > 0 && samples[index - 1]!.atMs >= atMs) index -= 1;
@@ -175,6 +189,10 @@ export interface MeasuredRun {
   readonly startedAtMs: number;
   /** The end of a run of known length. Ticks are due until then, and later samples are ignored. */
   readonly endedAtMs?: number | undefined;
+  /** Whether gossip has stopped, or can reach no further robot. @default false */
+  readonly isFinal?: boolean | undefined;
+  /** @default true */
+  readonly hasTicks?: boolean | undefined;
 }
 
 /** Computes the measurements of a run from its samples, which must be in chronological order. */
@@ -212,7 +230,8 @@ export function measure(samples: readonly TimelineSample[], run: MeasuredRun): G
   }
   const [p50 = null, p90 = null, p99 = null, all = null] = reached;
   const residue = (robots - robotsEverComplete) / robots;
-  return { p50, p90, p99, all, end: read(), survivors: robots, residue, delivered };
+  const marks = { isCutOff: residue > 0 && !run.isFinal, hasTicks: run.hasTicks ?? true };
+  return { p50, p90, p99, all, end: read(), survivors: robots, residue, delivered, ...marks };
 }
 
 /**
@@ -258,7 +277,7 @@ export function measurementTable(measurements: GossipMeasurements): string[][] {
     if (reading === null) return [label, ...titles.map(() => "-")];
     return [
       label,
-      formatRounds(reading.rounds),
+      measurements.hasTicks ? formatRounds(reading.rounds) : "-",
       formatDuration(reading.timeMs),
       ...COST_NAMES.map((name) => formatCost(reading, name)),
     ];
@@ -266,32 +285,35 @@ export function measurementTable(measurements: GossipMeasurements): string[][] {
   return [["robots", ...titles], ...rows];
 }
 
-/** Says when a milestone was reached: `after 2.60 rounds (262 ms)`. */
-export function describeReading(reading: Reading | null): string {
+/** Says when a milestone was reached: `after 2.60 rounds (262 ms)`, or `after 262 ms` without ticks. */
+export function describeReading(
+  reading: Reading | null,
+  { hasTicks }: Pick<GossipMeasurements, "hasTicks">,
+): string {
   if (reading === null) return "not reached";
+  if (!hasTicks) return `after ${formatDuration(reading.timeMs)}`;
   return `after ${formatRounds(reading.rounds)} rounds (${formatDuration(reading.timeMs)})`;
 }
 
 /**
  * Says why the robots never all had the secret.
  *
- * @param isCutShort Whether the first win ended the run.
+ * @param ending The kind of a real run's ending, which decides the option that lengthens the run.
  */
 export function describeNonconvergence(
   { residue }: GossipMeasurements,
-  isCutShort = false,
+  ending?: RunEnding["kind"],
 ): string {
   if (residue === 0) return "not all at once, as some robots lost the secret in a crash";
-  return isCutShort
-    ? "the first win ended the run early; --wait-for-all keeps it going"
-    : "not before the run ended";
+  if (ending === "won") return "the first win ended the run early; --wait-for-all keeps it going";
+  return `not before the run ended${ending === "timed-out" ? "; --timeout gives it more time" : ""}`;
 }
 
 /** Returns a summary's phrases for the milestones before convergence, and for the residue. */
 export function describeCoverage<R extends Reading>(
   measurements: GossipMeasurements & Record<Milestone, R | null>,
   robots: number,
-  describe: (reading: R | null) => string = describeReading,
+  describe: (reading: R | null) => string = (reading) => describeReading(reading, measurements),
 ): string[] {
   const milestones = (["p50", "p90", "p99"] as const).map(
     (name) => `${MILESTONES[name]}% ${describe(measurements[name])}`,
@@ -304,24 +326,27 @@ export function describeCoverage<R extends Reading>(
  * is charged until then, and gossip that has stopped is charged for all that it sent.
  */
 export function describeCosts(
-  { all, end }: GossipMeasurements,
+  { all, end, hasTicks }: GossipMeasurements,
   gossip: { readonly promisesConvergence: boolean; readonly hasStopped: boolean },
 ): string {
   const total = `${formatCosts(end)} in total`;
   if (gossip.promisesConvergence && all)
     return `${formatCosts(all)} to converge${gossip.hasStopped ? `; ${total}` : ""}`;
   if (gossip.hasStopped) return total;
-  return `${formatCosts(end)} in the first ${formatRounds(end.rounds)} rounds`;
+  const period = hasTicks ? `${formatRounds(end.rounds)} rounds` : formatDuration(end.timeMs);
+  return `${formatCosts(end)} in the first ${period}`;
 }
 
 /** @param robots Number of robots, including those that crash for good. */
 export function describeResidue(
-  { residue, delivered, survivors }: GossipMeasurements,
+  { residue, delivered, survivors, isCutOff }: GossipMeasurements,
   robots: number,
 ): string {
   if (residue === 0) return `every ${survivors < robots ? "survivor" : "robot"} got the secret`;
-  const missed = `${percent(residue)}${survivors < robots ? " of survivors" : ""} never got the secret`;
-  return delivered === null ? missed : `${missed} (${percent(delivered)} of words delivered)`;
+  const who = `${percent(residue)}${survivors < robots ? " of survivors" : ""}`;
+  const missed = isCutOff ? `${who} still lacked the secret` : `${who} never got the secret`;
+  if (delivered === null) return missed;
+  return `${missed} (${isCutOff ? "at least " : ""}${percent(delivered)} of words delivered)`;
 }
 
 /** The coverage at the moment when gossip had stopped, or could not reach any further robot. */

@@ -363,10 +363,12 @@ function meansOf(sums: MeasurementSums): MeanMeasurements {
     ];
   });
   const runs = sums["end"]!["runs"]!;
-  const { survivors, ...fractions } = sums["coverage"]!;
+  const { survivors, runsCutOff, runsWithTicks, ...fractions } = sums["coverage"]!;
   return {
     ...Object.fromEntries(readings),
     survivors: survivors! / runs,
+    isCutOff: runsCutOff! > 0,
+    hasTicks: runsWithTicks! > 0,
     ...mapValues(fractions, (sum) => Math.round(sum / runs) / RESIDUE_PARTS),
   } as MeanMeasurements;
 }
@@ -375,6 +377,8 @@ function sumsOf(measurements: GossipMeasurements): MeasurementSums {
   const sums: Record<string, Record<string, number>> = {
     coverage: {
       survivors: measurements.survivors,
+      runsCutOff: Number(measurements.isCutOff),
+      runsWithTicks: Number(measurements.hasTicks),
       residue: Math.round(measurements.residue * RESIDUE_PARTS),
       // The simulator always knows it.
       delivered: Math.round(measurements.delivered! * RESIDUE_PARTS),
@@ -394,7 +398,13 @@ function deliverySumsOf(deliveries: DeliveryMeasurements): MeasurementSums {
     ([name, value]) => (typeof value === "number" ? [[name, value] as const] : []),
   );
   return {
-    counts: { survivors, expected, count, undeliveredWords },
+    counts: {
+      survivors,
+      expected,
+      count,
+      undeliveredWords,
+      runsCutOff: Number(deliveries.isCutOff),
+    },
     totals: readingSumsOf(totals),
     parts: mapValues(Object.fromEntries(figures), (value) => Math.round(value * READING_PARTS)),
     runsWith: mapValues(Object.fromEntries(figures), () => 1),
@@ -415,6 +425,7 @@ function meanDeliveriesOf({ counts, totals, parts, runsWith }: MeasurementSums):
     expected,
     count,
     delivered: count === expected ? 1 : count / expected,
+    isCutOff: counts!["runsCutOff"]! > 0,
     undeliveredWords: counts!["undeliveredWords"]!,
     p50Ms: meanOf(P50_INDEX),
     p99Ms: meanOf(P99_INDEX),

@@ -47,6 +47,8 @@ export namespace hearsay {
             observation: string;
             receipts: number[];
             streamBytes: number;
+            gossipUntilMs: number;
+            ignoresTicks: boolean;
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -90,6 +92,8 @@ export namespace hearsay {
                 observation?: (string|null);
                 receipts?: (number[]|null);
                 streamBytes?: (number|null);
+                gossipUntilMs?: (number|null);
+                ignoresTicks?: (boolean|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = hearsay.v1.Event.$Properties;

@@ -68,6 +68,8 @@ export const hearsay = $root.hearsay = (() => {
              * @property {string|null} [observation] Event observation
              * @property {Array.<number>|null} [receipts] Event receipts
              * @property {number|null} [streamBytes] Event streamBytes
+             * @property {number|null} [gossipUntilMs] Event gossipUntilMs
+             * @property {boolean|null} [ignoresTicks] Event ignoresTicks
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -404,6 +406,22 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.streamBytes = 0;
 
             /**
+             * Event gossipUntilMs.
+             * @member {number} gossipUntilMs
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.gossipUntilMs = 0;
+
+            /**
+             * Event ignoresTicks.
+             * @member {boolean} ignoresTicks
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.ignoresTicks = false;
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -505,6 +523,10 @@ export const hearsay = $root.hearsay = (() => {
                 }
                 if (m.streamBytes != null && $Object.hasOwnProperty.call(m, "streamBytes") && !$Object.is(m.streamBytes, 0))
                     w.uint32(/* id 38, wireType 1 =*/305).double(m.streamBytes);
+                if (m.gossipUntilMs != null && $Object.hasOwnProperty.call(m, "gossipUntilMs") && !$Object.is(m.gossipUntilMs, 0))
+                    w.uint32(/* id 39, wireType 1 =*/313).double(m.gossipUntilMs);
+                if (m.ignoresTicks != null && $Object.hasOwnProperty.call(m, "ignoresTicks") && m.ignoresTicks !== false)
+                    w.uint32(/* id 40, wireType 0 =*/320).bool(m.ignoresTicks);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -884,6 +906,24 @@ export const hearsay = $root.hearsay = (() => {
                                 m.streamBytes = v;
                             else
                                 delete m.streamBytes;
+                            continue;
+                        }
+                    case 39: {
+                            if (u !== 1)
+                                break;
+                            if (!$Object.is(v = r.double(), 0))
+                                m.gossipUntilMs = v;
+                            else
+                                delete m.gossipUntilMs;
+                            continue;
+                        }
+                    case 40: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.bool())
+                                m.ignoresTicks = v;
+                            else
+                                delete m.ignoresTicks;
                             continue;
                         }
                     }

@@ -6,7 +6,7 @@
  * Each robot keeps a **mesh** of about `D` neighbors, to which it forwards new words at once. `graft`
  * adds a link to the meshes at both of its ends, and `prune` removes it. On each heartbeat, a robot
  * corrects the size of its mesh, and announces its recent words to some other neighbors (`ihave`),
- * who request those that they lack (`iwant`). That never stops, so it needs `--publish-every`.
+ * who request those that they lack (`iwant`). The upkeep never stops, so it needs `--publish-every`.
  *
  * libp2p's connections are reduced to three messages: `subscribe`, `dial` and `ping`. Nothing closes
  * a connection, so every crash is silent, like a power failure, and is noticed after `timeoutMs`.
@@ -87,6 +87,7 @@ const gossipsub: Protocol<GossipsubParameters> = {
     const phaseMs = robot.random() * heartbeatMs;
     const currentPeriod = () => Math.floor((robot.nowMs + phaseMs) / heartbeatMs);
     let period = currentPeriod();
+    let announcementsLeft = 0;
 
     function push(words: readonly number[], recipients: Iterable<number>, sender?: number): void {
       const batches = robot.batches(words);
@@ -102,6 +103,7 @@ const gossipsub: Protocol<GossipsubParameters> = {
       sender?: number,
     ): void {
       for (const word of words) cache[0]!.push(word);
+      announcementsLeft = GOSSIP_HEARTBEATS;
       push(words, recipients, sender);
     }
 
@@ -113,8 +115,9 @@ const gossipsub: Protocol<GossipsubParameters> = {
     }
 
     function announce(): void {
+      if (announcementsLeft === 0) return;
+      announcementsLeft -= 1;
       const indexes = cache.slice(0, GOSSIP_HEARTBEATS).flat();
-      if (indexes.length === 0) return;
       const outside = peers.outsideMesh();
       const count = Math.max(Dlazy, Math.floor(gossipFactor * outside.length));
       for (const peer of sample(robot, outside, count)) robot.send(peer, "ihave", { indexes });
@@ -155,6 +158,7 @@ const gossipsub: Protocol<GossipsubParameters> = {
           push(words, [from]);
         }
       },
+      isIdle: () => announcementsLeft === 0 && unpublished.length === 0,
     };
   },
 };

@@ -27,7 +27,7 @@ import { ProtocolError } from "./runner.ts";
 export const RESERVED_NAMES: ReadonlySet<string> = new Set([
   ...CURVE_COLUMNS,
   ...listSettings().map(settingColumn),
-  ..."mode status overload survivors directory command".split(" "),
+  ..."mode status cut_off overload survivors directory command".split(" "),
   ..."uploads_dropped uploads_backlog uploads_saturated".split(" "),
   ..."rounds messages_per_robot bytes_per_robot".split(" "),
 ]);

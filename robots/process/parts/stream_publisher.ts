@@ -40,6 +40,7 @@ export class StreamPublisher implements Part {
     this.#context = context;
     this.#members = members;
     this.#stream = stream;
+    context.reporter.gossipUntilMs = 0;
   }
 
   initialWords(robot: RobotInstance, share: readonly Word[], publishedCount: number): Word[] {
@@ -81,6 +82,12 @@ export class StreamPublisher implements Part {
 
   close(): void {
     clearTimeout(this.#timer);
+    const hasWordsLeft = [...this.#sources.values()].some(({ withheld }) => withheld.length > 0);
+    if (this.#members.wasIdle && !hasWordsLeft) return;
+    const { reporter } = this.#context;
+    reporter.gossipUntilMs = Number.MAX_VALUE;
+    // A process reports its work only if it has a sample.
+    reporter.timeline.at(monotonicNowMs());
   }
 
   /** Returns the true time since time zero. Latencies are measured against it, so no fault skews it. */

@@ -56,6 +56,15 @@ test("no display of a stream averages only the runs that reached a percentile", 
   expect(cost).toContain("Bytes per delivery against 99th-percentile latency (ms)");
 });
 
+test("every display marks what a short cool-down has cut off", async () => {
+  const { table, page, measurement, coverage } = await displays(
+    "--protocol flood --robots 10 --topology line --publish-every 1s --words 2 --latency 2s,100ms --measure delivered",
+  );
+  for (const text of [table, page]) expect(text).toMatch(/≥ 0\.\d/);
+  expect(measurement).toMatch(/≥ 0\.\d|>lower bound</);
+  for (const text of [table, page, measurement, coverage]) expect(text).toContain("--cool-down.");
+});
+
 test("the table of a stream starts with the cost that --measure names", async () => {
   const { table } = await displays("--robots 2 --publish-every 1s --measure bytes_per_delivery");
   expect(table).toMatch(/measured +bytes_per_delivery +delivered/);

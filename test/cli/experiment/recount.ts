@@ -11,6 +11,7 @@ export interface RecountSettings {
   readonly words: number;
   readonly targetCoverage: number;
   readonly promisesConvergence: boolean;
+  readonly hasTicks: boolean;
   /** Pairs of zero-based robots. */
   readonly edges: readonly (readonly [number, number])[];
 }
@@ -28,6 +29,9 @@ export function recount(
   const perSurvivor = (count: number | undefined) =>
     count && Math.round((1000 * count) / survivors.size) / 1000;
 
+  const roundsOf = (ticks: number | undefined) =>
+    settings.hasTicks ? perSurvivor(ticks) : undefined;
+
   const target = at(targetCoverage);
   const costs = promisesConvergence ? target : history.at(-1);
   const lastCoverage = promisesConvergence && target ? targetCoverage : 1;
@@ -43,7 +47,7 @@ export function recount(
   const milestones = [50, 90, 99].flatMap((percentage) => {
     const totals = percentage / 100 <= lastCoverage ? at(percentage / 100) : undefined;
     return [
-      [`p${percentage}_rounds`, perSurvivor(totals?.ticks)],
+      [`p${percentage}_rounds`, roundsOf(totals?.ticks)],
       [`p${percentage}_time_ms`, totals?.timeMs],
     ] as const;
   });
@@ -51,7 +55,7 @@ export function recount(
     status: target ? "converged" : isDisconnected ? "disconnected" : "died-out",
     survivors: survivors.size,
     cost_period: promisesConvergence ? "to-converge" : "total",
-    rounds: perSurvivor(target?.ticks),
+    rounds: roundsOf(target?.ticks),
     time_ms: target?.timeMs,
     messages_per_robot: perSurvivor(costs?.messages),
     bytes_per_robot: perSurvivor(costs?.bytes),
@@ -84,44 +88,64 @@ export function recountObserved(trace: string, robots: number): Record<string, n
   };
 }
 
-/** Returns each measured column of a stream, whose word `i` is due at `warmUpMs + i * everyMs`. */
+/**
+ * Returns each measured column of a stream, whose word `i` is due at `warmUpMs + i * everyMs`.
+ *
+ * @param gossip A trace does not show whether the robots were idle at the end, so the caller says so.
+ */
 export function recountStream(
   trace: string,
   settings: Readonly<Record<"robots" | "words" | "everyMs" | "warmUpMs" | "coolDownMs", number>>,
   publishers: ReadonlySet<string>,
+  gossip: Readonly<Record<"isCutOff" | "promisesConvergence", boolean>>,
 ): Record<string, string | number | undefined> {
   const { robots, words, everyMs, warmUpMs, coolDownMs } = settings;
-  const { survivors, steps } = readSurvivors(trace, robots);
+  const { all, survivors, steps } = readSurvivors(trace, robots);
   const endMs = warmUpMs + (words - 1) * everyMs + coolDownMs;
   const latenciesMs = new Map<string, number>();
   for (const robot of survivors)
     for (let word = 0; word < words; word++)
       if (!publishers.has(`${robot} ${word}`)) latenciesMs.set(`${robot} ${word}`, Infinity);
+  const isMeasured = ({ atMs }: Step) => atMs >= warmUpMs && atMs <= endMs;
+  let lastDeliveryMs = 0;
+  for (const { kind, atMs, robot, update = [] } of steps.filter(isMeasured)) {
+    for (const word of kind === "received" ? update : []) {
+      if (latenciesMs.get(`${robot} ${word}`) !== Infinity) continue;
+      latenciesMs.set(`${robot} ${word}`, atMs - warmUpMs - word * everyMs);
+      lastDeliveryMs = atMs;
+    }
+  }
+  const lastGossip = all.findLast(
+    (step) =>
+      isMeasured(step) &&
+      ["sent", "received"].includes(step.kind) &&
+      (step.update ?? step.summary ?? step.data) !== undefined,
+  );
+  const stoppedAtMs = gossip.promisesConvergence ? lastDeliveryMs : lastGossip!.atMs;
+  const untilMs = gossip.isCutOff ? endMs : roundUp(stoppedAtMs);
   let copies = 0;
   let sentBytes = 0;
-  for (const { kind, atMs, robot, update = [], bytes } of steps) {
-    if (atMs < warmUpMs || atMs > endMs) continue;
-    if (kind === "sent") sentBytes += bytes!;
-    for (const word of kind === "received" ? update : []) {
-      copies += 1;
-      if (latenciesMs.get(`${robot} ${word}`) === Infinity)
-        latenciesMs.set(`${robot} ${word}`, atMs - warmUpMs - word * everyMs);
-    }
+  for (const { kind, atMs, update = [], bytes } of steps.filter(isMeasured)) {
+    if (atMs <= untilMs && kind === "sent") sentBytes += bytes!;
+    if (atMs <= untilMs && kind === "received") copies += update.length;
   }
   const sorted = Float64Array.from(latenciesMs.values()).sort();
   const count = sorted.filter(Number.isFinite).length;
+  const mayDeliverMore = gossip.isCutOff && count < sorted.length;
   const percentile = (percent: number) => {
     const latencyMs = sorted.find((_, i) => 100 * (i + 1) >= percent * sorted.length)!;
+    if (mayDeliverMore && latencyMs > coolDownMs) return coolDownMs;
     return latencyMs === Infinity ? "Inf" : round(latencyMs);
   };
+  const hasCosts = count > 0 && !mayDeliverMore;
   return {
     status: "measured",
     survivors: survivors.size,
     delivered: count / sorted.length,
     p50_latency_ms: percentile(50),
     p99_latency_ms: percentile(99),
-    duplicates_per_delivery: count ? round((copies - count) / count) : undefined,
-    bytes_per_delivery: count ? round(sentBytes / count) : undefined,
+    duplicates_per_delivery: hasCosts ? round((copies - count) / count) : undefined,
+    bytes_per_delivery: hasCosts ? round(sentBytes / count) : undefined,
   };
 }
 
@@ -152,6 +176,8 @@ interface Step {
   readonly robot: number;
   readonly knows?: readonly number[];
   readonly update?: readonly number[];
+  readonly summary?: readonly number[];
+  readonly data?: string;
   readonly word?: number;
   readonly bytes?: number;
   readonly values?: Readonly<Record<string, number>>;

@@ -16,7 +16,7 @@ const PROTOCOLS = [...SPREADING_PROTOCOL_NAMES, "forward.mjs"];
 const UNMEASURED = new Set([
   ..."robots protocol topology words copies loss kill_every_ms crash crash_at_ms".split(" "),
   ..."publish_every_ms warm_up_ms cool_down_ms chunk_bytes latency bandwidth".split(" "),
-  ..."target_coverage mode seed overload note directory command".split(" "),
+  ..."target_coverage mode seed cut_off overload note directory command".split(" "),
 ]);
 
 test.each([
@@ -73,9 +73,9 @@ test("the rows of a stream to 1,000 robots match their traces", LONG, async () =
 
 /** Checks each row of an experiment with all protocols in a stream, and returns the distinct statuses. */
 async function compareStreams(robots: number, options: string): Promise<string[]> {
-  const stream = { robots, words: 7, everyMs: 150, warmUpMs: 3000, coolDownMs: 900 };
+  const stream = { robots, words: 7, everyMs: 150, warmUpMs: 3000 };
   const { rows } = await experiment(
-    `--protocol anti-entropy,rumor,flood,plumtree,gossipsub --robots ${robots} --topology random-regular:degree=6 --words 7 --publish-every 150ms --warm-up 3s --cool-down 900ms ${options} --jobs 1`,
+    `--protocol anti-entropy,rumor,flood,plumtree,gossipsub --robots ${robots} --topology random-regular:degree=6 --words 7 --publish-every 150ms --warm-up 3s --cool-down 900ms,6s ${options} --jobs 1`,
   );
   for (const row of rows) {
     const args = [...row["command"]!.split(" ").slice(1), "--trace", "--json"];
@@ -83,9 +83,13 @@ async function compareStreams(robots: number, options: string): Promise<string[]
     expect(code, row["command"]).toBe(0);
     const publishers = publishersOf(stdout);
     expect(publishers.size, row["command"]).toBe(7 * Number(row["copies"]));
-    expect(measuredCells(row), row["command"]).toEqual(
-      measuredCells(recountStream(stdout, stream, publishers)),
+    const expected = recountStream(
+      stdout,
+      { ...stream, coolDownMs: Number(row["cool_down_ms"]) },
+      publishers,
+      { isCutOff: row["cut_off"] !== "", promisesConvergence: row["protocol"] === "anti-entropy" },
     );
+    expect(measuredCells(row), row["command"]).toEqual(measuredCells(expected));
   }
   return [...new Set(rows.map((row) => row["status"]!))];
 }
@@ -116,6 +120,7 @@ async function compareRows(robots: number, options: string): Promise<string[]> {
       words: Number(row["words"]),
       targetCoverage: Number(row["target_coverage"]),
       promisesConvergence: row["protocol"] === "anti-entropy",
+      hasTicks: !["flood", "forward.mjs"].includes(row["protocol"]!),
     });
     expect(measuredCells(row), row["command"]).toEqual(measuredCells(expected));
   }

@@ -122,6 +122,23 @@ test("flooding on two hosts whose clocks differ by an hour has exact counts", as
   expect(simulated).toMatchObject({ code: 0, stdout: expect.stringContaining("2.00 duplicates") });
 });
 
+test.for([
+  ["a message on its way", "--protocol flood --latency 1m", true],
+  ["a robot that is not idle", "--protocol rumor:k=1000 --loss 1", true],
+  ["lost messages", "--protocol flood --loss 1", false],
+] as const)(
+  "a real stream that ends with %s says whether it was cut off",
+  async ([, options, isCutOff]) => {
+    const flags = `${options} --robots 2 --words 1 --publish-every 1s --warm-up 0 --cool-down 2s --json`;
+    const result = await hearsay([
+      "run",
+      ...onSharedRedis(freshRun(), tempDirectory()),
+      ...flags.split(" "),
+    ]);
+    expect(resultOf(result).deliveries).toMatchObject({ delivered: 0, isCutOff });
+  },
+);
+
 test("a restarted process publishes no word again, and no delivery counts twice", async () => {
   const run = freshRun();
   const dir = tempDirectory();

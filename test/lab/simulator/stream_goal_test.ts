@@ -73,7 +73,9 @@ describe("a stream", () => {
     const faults = planOf({ kind: "crash", robots: ["r1"], everyMs: 50, downMs: 60_000 });
     const result = run({ protocol: "flood", sources: "r1-r2", faults });
     expect(result).toMatchObject({ undeliveredWords: 2, count: 6 });
-    expect(describeDeliveries(result)[0]![1]).toBe("37.5% (6 of 16); 2 words had no delivery");
+    expect(describeDeliveries(result)[0]![1]).toBe(
+      "at least 37.5% (6 of 16); 2 words had no delivery",
+    );
   });
 
   test("has one publisher for each word, however many sources there are", () => {
@@ -86,10 +88,13 @@ describe("a stream", () => {
   });
 
   test("counts a restarted robot's first delivery only", () => {
-    const result = run({ killEveryMs: 150, faultMs: 1500, coolDownMs: 4000 });
+    // The restarted robots catch up before the last word, at which the costs of anti-entropy end.
+    const stream = { publishEveryMs: 1500, coolDownMs: 4000 };
+    const result = run({ ...stream, killEveryMs: 150, faultMs: 3000 });
     expect(result).toMatchObject({ expected: 16, count: 16, delivered: 1 });
+    const lastMs = stepsOf(result, "learned").at(-1)!.atMs;
     const copies = stepsOf(result, "received").flatMap(
-      (step) => ("update" in step && step.update) || [],
+      (step) => (step.atMs <= Math.ceil(lastMs) && "update" in step && step.update) || [],
     );
     expect(result.duplicates).toBeCloseTo(copies.length / 16 - 1, 2);
     expect(result.duplicates).toBeGreaterThan(0.5);
@@ -143,6 +148,29 @@ describe("a stream", () => {
     const sent = stepsOf(run({ protocol, sources: "r1" }), "sent");
     expect(sent.map((step) => "name" in step && step.name)).toEqual(Array(4).fill("publish"));
     expect(new Set(sent.map((step) => "data" in step && step.data)).size).toBe(4);
+  });
+
+  test("lets an idle robot send upkeep, which is neither gossip under way nor a cost", () => {
+    const forward =
+      'onMessage({ from, learned: words }) { if (from === 1 && robot.id === 1) robot.send(2, "word", { words }); }';
+    const upkeep = (payload: string) =>
+      fileWith(
+        `${forward}, isIdle: () => true, onTick() { if (robot.nowMs > 700) robot.send(robot.neighbors[0], "ping", ${payload}); }`,
+      );
+    const settings = { sources: "r1", latency: "150ms" };
+    const { bytes } = run({ ...settings, protocol: fileWith(forward) });
+    expect(run({ ...settings, protocol: upkeep("{}") })).toMatchObject({
+      delivered: 0.25,
+      isCutOff: false,
+      bytes,
+    });
+    expect(() => run({ protocol: upkeep("{ data: 1 }") })).toThrow("although isIdle");
+  });
+
+  test("is not cut off by a robot that is down, if robots keep being killed", () => {
+    const faults = planOf({ kind: "crash", robots: ["r2"], everyMs: 50, downMs: 60_000 });
+    const result = run({ protocol: "flood", sources: "r1", faults });
+    expect(result).toMatchObject({ delivered: 0.75, isCutOff: false });
   });
 
   test("explains why a protocol cannot reply to a publication", () => {

@@ -140,6 +140,8 @@ test("averages each milestone over the runs that reached it", () => {
       survivors: 10,
       delivered: 1,
       residue,
+      isCutOff: false,
+      hasTicks: true,
     };
     const outcome = simulate(scenarioOf(1));
     part.add(scenarioOf(1), { ...outcome, result: { ...outcome.result!, measurements } });
