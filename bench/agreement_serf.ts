@@ -7,7 +7,11 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { ExperimentSummary, MeanEstimate } from "../lab/charts/summary.ts";
+import {
+  type ExperimentSummary,
+  formatEstimate,
+  type MeanEstimate,
+} from "../lab/charts/summary.ts";
 import { estimateMean } from "../lab/experiment/estimates.ts";
 import { sleep } from "../lib/platform/deadline.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
@@ -130,8 +134,8 @@ function compareCounts(label: string, predicted: MeanEstimate, counts: readonly 
   const real = estimateMean(counts);
   return {
     label: `false suspicions per minute, ${100 * UDP_LOSS}% UDP loss, ${label}`,
-    ours: formatMean(predicted, 0),
-    baseline: `${formatMean(real, 0)} Serf`,
+    ours: formatEstimate(predicted),
+    baseline: `${formatEstimate(real)} Serf`,
     value: Math.abs(Math.round(predicted.mean) - Math.round(real.mean)),
     unit: "count",
   };
@@ -142,16 +146,9 @@ function compareTimes(label: string, predicted: MeanEstimate, timesS: readonly n
   const tolerance = TOLERANCE_S / real.mean;
   return {
     label,
-    ours: `${formatMean(predicted, 2)} s`,
-    baseline: `${formatMean(real, 2)} s Serf`,
+    ours: `${formatEstimate(predicted)} s`,
+    baseline: `${formatEstimate(real)} s Serf`,
     value: predicted.mean / real.mean,
     target: predicted.mean < real.mean ? atLeast(1 - tolerance) : atMost(1 + tolerance),
   };
-}
-
-function formatMean(
-  { mean, margin }: Pick<MeanEstimate, "mean" | "margin">,
-  digits: number,
-): string {
-  return mean.toFixed(digits) + (margin === null ? "" : ` ± ${margin.toFixed(digits)}`);
 }

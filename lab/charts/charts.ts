@@ -96,8 +96,8 @@ export function chartFigure(summary: ExperimentSummary, name: ChartName, view: C
     marks.some(
       (mark) =>
         mark.kind === "interval" &&
-        mark.points.some(([x, y]) => isCutOff(x, figure.x) || isCutOff(y, figure.y)),
-    ) && "Intervals are cut off at the ends of the axis.",
+        mark.points.some(([x, y]) => isClipped(x, figure.x) || isClipped(y, figure.y)),
+    ) && "Intervals are clipped at the ends of the axis.",
   ];
   const title = figure.title.replace(/^./, (letter) => letter.toUpperCase());
   return {
@@ -531,7 +531,7 @@ function measureAxis(
   if (kind === "observed")
     return observedAxis(label, { means, runs, ends: intervals.flat() }, isLog);
   // The interval of two or three runs can be so wide that making room for it would flatten the rest.
-  const limit = 2 * means.reduce((max, mean) => (mean > max ? mean : max), 0);
+  const limit = 2 * means.reduce((max, mean) => (mean > max ? mean : max), 0) || Infinity;
   const ends = intervals
     .flatMap(([low, high]) => [Math.max(low!, high! / 10), high!])
     .map((end) => Math.min(end, limit));
@@ -547,7 +547,7 @@ function measureAxis(
   return valueAxis(text, values, isLog ?? needsLogScale(means));
 }
 
-function isCutOff(value: number, { domain, zeroExponent = -Infinity }: FigureAxis): boolean {
+function isClipped(value: number, { domain, zeroExponent = -Infinity }: FigureAxis): boolean {
   const isTooSmall = Math.abs(value) < 10 ** zeroExponent;
   return value !== 0 && (isTooSmall || value < domain[0] || value > domain[1]);
 }

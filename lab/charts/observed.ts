@@ -59,6 +59,9 @@ export function observedAxis(
   chosenIsLog: boolean | undefined,
 ): FigureAxis {
   const values = [...means, ...runs];
+  // The interval of a probability matters most if all runs had the same outcome.
+  if (runs.length > 0 && runs.every((value) => value === 0 || value === 1))
+    return fittedAxis(name, [...values, ...ends], { isLog: chosenIsLog ?? false });
   const [min, max] = extent(values);
   // Values of both signs pass near 0, which is no reason for a logarithmic axis.
   const hasOneSign = min >= 0 || max <= 0;

@@ -15,6 +15,7 @@ import {
   type ExperimentSummary,
   explainCosts,
   explainCutOff,
+  explainIntervals,
   formatMeasure,
   formatUnreached,
   measureNames,
@@ -90,10 +91,10 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
       </p>
       <h2>All combinations</h2>
       <p class="hint">
-        Each value is a mean with its 95% confidence
-        interval${curves || summary.isStream ? "" : ", which is Wilson's for a probability"}. If
-        only some runs have a value, their count follows it. ${explainCosts(summary)}
-        ${summary.isStream && UNREACHED_NOTE} ${explainCutOff(summary, measures)}
+        Each value is a mean with its 95% confidence interval.
+        ${explainIntervals(summary, measures).join(" ")} If only some runs have a value, their count
+        follows it. ${explainCosts(summary)} ${summary.isStream && UNREACHED_NOTE}
+        ${explainCutOff(summary, measures)}
       </p>
       <div class="wide" tabindex="0">
         <table>

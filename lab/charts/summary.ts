@@ -104,11 +104,12 @@ export interface Factor {
 export interface MeanEstimate {
   readonly runs: number;
   readonly mean: number;
-  /** The margin of error at 95% confidence (Student's t). Null for one run, and for `reached_all`. */
+  /** The margin of error at 95% confidence (Student's t). Null for one run, and for Wilson's interval. */
   readonly margin: number | null;
   /**
-   * The 95% confidence interval, or null if there is none. For `reached_all`, it is Wilson's score
-   * interval. Otherwise, it is the part of `mean ± margin` in which the measurement can lie.
+   * The 95% confidence interval, or null if there is none. It is Wilson's score interval for a fraction
+   * or an observer's number that is 0 or 1 in every run of the combination. Otherwise, it is the part
+   * of `mean ± margin` in which the measurement can lie.
    */
   readonly interval: readonly [low: number, high: number] | null;
   /**
@@ -331,30 +332,50 @@ export function explainCutOff(
 
 /** Formats a combination's estimate of a measurement, which must exist, and marks a bound. */
 export function formatMeasure(row: CombinationSummary, name: MeasureName): string {
-  const estimate = row.estimates[name]!;
-  const text = row.observed?.curves[name]
-    ? formatObservedEstimate(estimate)
-    : formatEstimate(estimate);
+  const text = formatEstimate(row.estimates[name]!);
   const mark = cutOffOf(row, name);
   if (mark === undefined) return text;
   return mark === "cut off" ? `${text} (cut off)` : `${mark === "lower bound" ? "≥" : "≤"} ${text}`;
 }
 
-/** Formats an estimate as `9.42 ± 0.31`, or as `0.900 [0.596, 0.982]` if its interval is asymmetric. */
-function formatEstimate({ mean, margin, interval }: MeanEstimate): string {
-  if (interval === null) return formatValue(mean);
+/**
+ * Formats an estimate as `9.42 ± 0.31`, or as `0.90 [0.60, 0.98]` if its interval is asymmetric. All
+ * numbers end at the second significant digit of half the interval's width. If the runs do not differ,
+ * the result is only their value.
+ */
+export function formatEstimate(estimate: Omit<MeanEstimate, "sample">): string {
+  const { mean, margin, interval } = estimate;
+  if (interval === null || isConstant(estimate)) return formatObserved(mean);
   const [low, high] = interval;
-  if (margin !== null && low === mean - margin && high === mean + margin)
-    return `${formatValue(mean)} ± ${formatValue(margin, mean)}`;
-  const scale = mean === 0 ? high : mean === 1 && low > 0 ? low : mean;
-  return `${formatValue(mean, scale)} [${formatValue(low, scale)}, ${formatValue(high, scale)}]`;
+  const isSymmetric = margin !== null && low === mean - margin && high === mean + margin;
+  const halfWidth = isSymmetric ? margin : high / 2 - low / 2;
+  const format = (value: number): string =>
+    formatToPlace(value, exponentOf(halfWidth.toExponential(1)) - 1);
+  return isSymmetric
+    ? `${format(mean)} ± ${format(margin)}`
+    : `${format(mean)} [${format(low)}, ${format(high)}]`;
 }
 
-/** Formats a value with the decimals that give `scale` three or more significant digits. */
-export function formatValue(value: number, scale = value): string {
-  let decimals = scale === 0 ? 0 : Math.max(0, 2 - Math.floor(Math.log10(scale)));
+/** Returns the sentences that explain the intervals of these measurements. */
+export function explainIntervals(
+  { combinations }: ExperimentSummary,
+  names: readonly MeasureName[],
+): string[] {
+  const all = combinations.flatMap(({ estimates }) =>
+    names.flatMap((name) => estimates[name] ?? []),
+  );
+  return [
+    all.some(({ margin, interval }) => margin === null && interval !== null) &&
+      "A value that was 0 or 1 in every run has a Wilson interval.",
+    all.some(isConstant) && "A value without an interval was the same in every run.",
+  ].filter((sentence) => sentence !== false);
+}
+
+/** Formats a prediction, which is not negative, with three or more significant digits. */
+export function formatValue(value: number): string {
+  let decimals = value === 0 ? 0 : Math.max(0, 2 - Math.floor(Math.log10(value)));
   // Rounding a fraction up to 1 would hide that some robots were missed.
-  if (scale < 1 - ROUNDING_ERROR) while (Number(scale.toFixed(decimals)) === 1) decimals += 1;
+  if (value < 1 - ROUNDING_ERROR) while (Number(value.toFixed(decimals)) === 1) decimals += 1;
   return value.toLocaleString("en-US", {
     minimumFractionDigits: decimals,
     maximumFractionDigits: decimals,
@@ -371,22 +392,33 @@ export function shortLevels({ levels }: Factor): readonly string[] {
   return levels;
 }
 
-/** A mean that is closer than this to 1 differs from it only through floating-point arithmetic. */
+/** Values whose relative difference is smaller than this differ only through floating-point arithmetic. */
 const ROUNDING_ERROR = 1e-12;
 
-/** More digits of a mean would not fit in a table. The CSV file has all of them. */
-const MEAN_DIGITS_MAX = 8;
+/** Numbers of other sizes are written with an exponent. */
+const PLAIN_EXPONENTS = { min: -5, max: 8 };
 
-/** Formats an estimate of any sign and size: `-0.3142 ± 0.012`, `4.213e-9 ± 3.1e-10`, `0.99998 ± 1e-5`. */
-function formatObservedEstimate({ mean, margin }: MeanEstimate): string {
-  if (margin === null) return formatObserved(mean);
-  let text = formatObserved(mean);
-  // Rounding must not move the mean out of its own interval.
-  for (let digits = 5; digits <= MEAN_DIGITS_MAX; digits++) {
-    if (margin === 0 || Math.abs(Number(text.replaceAll(",", "")) - mean) <= margin / 2) break;
-    text = text.includes("e")
-      ? mean.toExponential(digits - 1).replace("+", "")
-      : mean.toLocaleString("en-US", { maximumSignificantDigits: digits });
-  }
-  return `${text} ± ${formatObserved(Number(margin.toPrecision(2)))}`;
+/** Checks whether several runs all had the same value, apart from rounding errors. */
+function isConstant({ mean, margin }: Pick<MeanEstimate, "mean" | "margin">): boolean {
+  return margin !== null && margin <= ROUNDING_ERROR * Math.abs(mean);
+}
+
+/** Rounds a value of any sign and size to a multiple of `10 ** place`: `-0.310`, `12,300`, `4.21e-9`. */
+function formatToPlace(value: number, place: number): string {
+  if (!Number.isFinite(value) || !Number.isFinite(place)) return formatObserved(value);
+  // Shifting the decimal exponent cannot overflow, unlike multiplying by a power of ten.
+  const [digits, power] = value.toExponential().split("e");
+  const units = Math.round(Number(`${digits}e${Number(power) - place}`));
+  const rounded = Number(`${units}e${place}`);
+  const exponent = units === 0 ? place + 1 : exponentOf(rounded.toExponential());
+  if (exponent < PLAIN_EXPONENTS.min || exponent > PLAIN_EXPONENTS.max)
+    return units === 0 ? "0" : rounded.toExponential(exponent - place).replace("+", "");
+  return rounded.toLocaleString("en-US", {
+    minimumFractionDigits: Math.max(0, -place),
+    maximumFractionDigits: Math.max(0, -place),
+  });
+}
+
+function exponentOf(exponential: string): number {
+  return Number(exponential.split("e")[1]);
 }

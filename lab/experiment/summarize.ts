@@ -192,7 +192,10 @@ function summarizeRows(
     const { kind } = measureOf(name, subject);
     const valueMax = kind === "reliability" ? 1 : Infinity;
     const valueMin = kind === "observed" ? -Infinity : 0;
-    const isProbability = kind === "reliability" && name === "reached_all";
+    // Student's interval would claim certainty whenever a rare outcome has not happened yet.
+    const isProbability =
+      (kind === "reliability" || kind === "observed") &&
+      values.every((value) => value === 0 || value === 1);
     const runsCutOff = rows.filter(({ cutOff }) => cutOff?.includes(name)).length;
     estimates[name] = {
       ...(isProbability ? estimateProbability(values) : estimateMean(values, valueMax, valueMin)),

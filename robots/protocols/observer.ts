@@ -180,8 +180,8 @@ export class ObserverRunner {
     for (const [name, value] of Object.entries(numbers)) {
       if (!this.#names.has(name)) this.#addName(name);
       if (value === undefined || value === null) continue;
-      if (Number.isFinite(value)) {
-        values[name] = value as number;
+      if (Number.isFinite(value) || typeof value === "boolean") {
+        values[name] = Number(value);
         this.#names.set(name, true);
         continue;
       }
@@ -190,7 +190,7 @@ export class ObserverRunner {
       const found = typeof value === "bigint" ? `${value}n` : quote(value);
       const advice = typeof value === "number" ? "; check for a division by zero" : "";
       throw new Error(
-        `${name} must be a finite number, or undefined for no value, got ${found}${advice}`,
+        `${name} must be a finite number, a boolean, or undefined for no value, got ${found}${advice}`,
       );
     }
     return values;

@@ -1,5 +1,5 @@
 /** Tests what the tables and charts of an experiment say about runs, reliability and costs. */
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseHTML } from "linkedom";
 import { expect, test } from "vitest";
@@ -22,7 +22,7 @@ async function displays(given: string) {
     table,
     page: readFileSync(join(cwd, "out.html"), "utf8"),
     measurement: chartSvg(output.summary, "measurement", document),
-    coverage: chartSvg(output.summary, "coverage", document),
+    coverage: output.summary.observedNames ? "" : chartSvg(output.summary, "coverage", document),
     cost: chartSvg(output.summary, "cost", document),
   };
 }
@@ -32,13 +32,44 @@ test("every display has the Wilson interval for reaching every robot", async () 
     "--protocol flood --robots 2 --loss 0,1,0.5 --measure reached_all",
   );
   for (const text of [table, page, measurement]) {
-    expect(text).toContain("1.000 [0.722, 1.000]");
-    expect(text).toContain("0.000 [0.000, 0.278]");
+    expect(text).toContain("1.00 [0.72, 1.00]");
+    expect(text).toContain("0.00 [0.00, 0.28]");
   }
   // By definition, the observed fraction is 1.96 standard errors away from each end.
   const { mean, interval } = summary.combinations[2]!.estimates.reached_all!;
   const scores = interval!.map((p) => (p - mean) / Math.sqrt((p * (1 - p)) / 10));
   expect(scores).toEqual([expect.closeTo(-1.96, 3), expect.closeTo(1.96, 3)]);
+});
+
+test("every display has the Wilson interval for an outcome, whatever the other combinations have", async () => {
+  const file = join(tempDirectory(), "outcome.mjs");
+  writeFileSync(
+    file,
+    `export default {
+      parameters: { rounds: 1, splits: 0 },
+      start: () => ({ report: () => 0 }),
+      observe: (_, { splits }) => () => ({ hasSplit: false, splits }),
+    };`,
+  );
+  const { summary, table, page, measurement } = await displays(
+    `--protocol ${file}:splits=0,2 --robots 2 --measure hasSplit`,
+  );
+  for (const text of [table, page, measurement]) {
+    expect(text).toContain("0.00 [0.00, 0.28]");
+    expect(text).toContain("Wilson");
+  }
+  expect(measurement).not.toContain("cut off");
+  expect(summary.combinations.map(({ estimates }) => estimates["splits"]!.interval)).toEqual([
+    [0, expect.closeTo(0.278, 3)],
+    [2, 2],
+  ]);
+});
+
+test("a fraction that is 0 or 1 in every run does not claim certainty", async () => {
+  const { summary } = await displays("--protocol flood --robots 2");
+  const { delivered, residue } = summary.combinations[0]!.estimates;
+  expect(delivered!.interval).toEqual([expect.closeTo(0.722, 3), 1]);
+  expect(residue!.interval).toEqual([0, expect.closeTo(0.278, 3)]);
 });
 
 test("no display of a stream averages only the runs that reached a percentile", async () => {
@@ -49,7 +80,7 @@ test("no display of a stream averages only the runs that reached a percentile", 
   expect(missed).toBeGreaterThan(0);
   expect(missed).toBeLessThan(10);
   for (const text of [table, page, measurement, cost]) {
-    expect(text).toContain("30.0 ± 0.0");
+    expect(text).toMatch(/[ >]30(?![\d.]| ±)/);
     expect(text).toContain(`∞ in ${missed}/10`);
   }
   expect(coverage).toContain("age of the word (ms)");
@@ -113,9 +144,9 @@ test("every display says which costs are totals", async () => {
   const { table, page, measurement, cost } = await displays(
     "--protocol anti-entropy,flood --measure traffic",
   );
-  expect(table).toMatch(/^anti-entropy .* to converge.*\nflood .* 8\.10 ± 0\.00 +total/m);
+  expect(table).toMatch(/^anti-entropy .* to converge.*\nflood .* 8\.1 +total/m);
   expect(table).toMatch(/rounds +time_ms/);
-  expect(page).toContain("8.10 ± 0.00 total");
+  expect(page).toContain("8.1 total");
   for (const svg of [measurement, cost])
     expect(svg).toMatch(/anti-entropy \(to converge\)[^]*flood \(total\)/);
   const alone = await displays("--protocol flood");

@@ -34,7 +34,7 @@ test("shows negative, tiny and partial numbers of different protocols, and nothi
   const table = summaryLines(summary, {}).join("\n");
   expect(table).toMatch(/ -1\.\d+e-200 ± \d\.\de-201/);
   expect(table).toMatch(
-    new RegExp(`500\\.5000\\d ± \\S+ \\(${rows.filter((row) => row["rare"]).length}\\)`),
+    new RegExp(`500\\.5000\\d+ ± \\S+ \\(${rows.filter((row) => row["rare"]).length}\\)`),
   );
   expect(table).not.toMatch(/.{81}/);
   expect(rows.at(-1)).toMatchObject({ draw: "", error: expect.stringMatching(/^\d/) });
@@ -44,7 +44,7 @@ test("shows negative, tiny and partial numbers of different protocols, and nothi
   );
   expect(charts[0]).toContain("-2e-200");
   expect([table, csv, stdout, stderr, ...charts].join()).not.toMatch(
-    /secret|winner|coverage|converge|word|copies|Wilson|NaN|undefined/,
+    /secret|winner|coverage|converge|word|copies|NaN|undefined/,
   );
   expect(code).toBe(0);
 });

@@ -40,6 +40,11 @@ function run(protocol: string, settings: SettingValues = {}, options: SimulateOp
 }
 
 describe("an observer", () => {
+  test("may return a boolean, which counts as 0 or 1", () => {
+    const { curve } = run(fileWith("{ isLate: round > 3 }"));
+    expect(curve.map(({ values }) => values["isLate"])).toEqual([0, 0, 0, 0, 1, 1]);
+  });
+
   test.for([true, false])(
     "sees a round after its crashes and before its ticks (synchronous: %s)",
     (synchronous) => {
@@ -187,7 +192,10 @@ describe("bad input", () => {
       "Object.fromEntries([...reports.keys()].map((id) => ['a' + id + round, 1]))",
       "more than 32 names",
     ],
-    ["{ a: '1' }", 'round 0: a must be a finite number, or undefined for no value, got "1"'],
+    [
+      "{ a: '1' }",
+      'round 0: a must be a finite number, a boolean, or undefined for no value, got "1"',
+    ],
     ["{ a: NaN }", /round 5: a must be .* got NaN/],
     ["{ a: 1 / (2 - round) }", /round 2: a must be .* got Infinity; check for a division/],
     ["{ done: 1 }", "done must be true or false"],
