@@ -49,6 +49,8 @@ export namespace hearsay {
             streamBytes: number;
             gossipUntilMs: number;
             ignoresTicks: boolean;
+            messageWaits: number[];
+            publicationWaits: number[];
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -94,6 +96,8 @@ export namespace hearsay {
                 streamBytes?: (number|null);
                 gossipUntilMs?: (number|null);
                 ignoresTicks?: (boolean|null);
+                messageWaits?: (number[]|null);
+                publicationWaits?: (number[]|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = hearsay.v1.Event.$Properties;

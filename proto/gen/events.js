@@ -70,6 +70,8 @@ export const hearsay = $root.hearsay = (() => {
              * @property {number|null} [streamBytes] Event streamBytes
              * @property {number|null} [gossipUntilMs] Event gossipUntilMs
              * @property {boolean|null} [ignoresTicks] Event ignoresTicks
+             * @property {Array.<number>|null} [messageWaits] Event messageWaits
+             * @property {Array.<number>|null} [publicationWaits] Event publicationWaits
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -103,6 +105,8 @@ export const hearsay = $root.hearsay = (() => {
                 this.completed = [];
                 this.histogram = [];
                 this.receipts = [];
+                this.messageWaits = [];
+                this.publicationWaits = [];
                 if (p)
                     for (var ks = $Object.keys(p), i = 0; i < ks.length; ++i)
                         if (p[ks[i]] != null && ks[i] !== "__proto__")
@@ -422,6 +426,22 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.ignoresTicks = false;
 
             /**
+             * Event messageWaits.
+             * @member {Array.<number>} messageWaits
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.messageWaits = $util.emptyArray;
+
+            /**
+             * Event publicationWaits.
+             * @member {Array.<number>} publicationWaits
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.publicationWaits = $util.emptyArray;
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -527,6 +547,12 @@ export const hearsay = $root.hearsay = (() => {
                     w.uint32(/* id 39, wireType 1 =*/313).double(m.gossipUntilMs);
                 if (m.ignoresTicks != null && $Object.hasOwnProperty.call(m, "ignoresTicks") && m.ignoresTicks !== false)
                     w.uint32(/* id 40, wireType 0 =*/320).bool(m.ignoresTicks);
+                if (m.messageWaits != null && m.messageWaits.length) {
+                    w.uint32(/* id 41, wireType 2 =*/330).uint32s(m.messageWaits);
+                }
+                if (m.publicationWaits != null && m.publicationWaits.length) {
+                    w.uint32(/* id 42, wireType 2 =*/338).uint32s(m.publicationWaits);
+                }
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -924,6 +950,34 @@ export const hearsay = $root.hearsay = (() => {
                                 m.ignoresTicks = v;
                             else
                                 delete m.ignoresTicks;
+                            continue;
+                        }
+                    case 41: {
+                            if (u === 2) {
+                                if (!(m.messageWaits && m.messageWaits.length))
+                                    m.messageWaits = [];
+                                r.uint32s(m.messageWaits);
+                                continue;
+                            }
+                            if (u !== 0)
+                                break;
+                            if (!(m.messageWaits && m.messageWaits.length))
+                                m.messageWaits = [];
+                            m.messageWaits.push(r.uint32());
+                            continue;
+                        }
+                    case 42: {
+                            if (u === 2) {
+                                if (!(m.publicationWaits && m.publicationWaits.length))
+                                    m.publicationWaits = [];
+                                r.uint32s(m.publicationWaits);
+                                continue;
+                            }
+                            if (u !== 0)
+                                break;
+                            if (!(m.publicationWaits && m.publicationWaits.length))
+                                m.publicationWaits = [];
+                            m.publicationWaits.push(r.uint32());
                             continue;
                         }
                     }

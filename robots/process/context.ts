@@ -40,3 +40,14 @@ export interface InstanceContext extends Pick<GroupContext, "store" | "run" | "l
   readonly generation: number;
   readonly reporter: RobotReporter;
 }
+
+/** Records that `count` messages have waited for the machine until `atMs`, if a stream is being measured. */
+export function recordMessageWait(
+  { run, reporter }: GroupContext,
+  atMs: number,
+  waitMs: number,
+  count = 1,
+): void {
+  if (atMs - run.startedAtMs >= (run.config.stream?.warmUpMs ?? Infinity))
+    reporter.waits.messages.add(waitMs, count);
+}

@@ -18,7 +18,7 @@ import {
   ENTRY_MESSAGES_MAX,
   GROUPED_ENTRY_MESSAGES_MAX,
 } from "../transport/stream_entry.ts";
-import type { GroupContext } from "./context.ts";
+import { type GroupContext, recordMessageWait } from "./context.ts";
 
 /**
  * The time, and the index of the slot, of messages that wait for no timer. They leave together once
@@ -224,6 +224,7 @@ export class SendWheel<Departure> {
     const finished = entries.map((entry) => entry.finish());
     const sending = this.#handlers.release(inbox, finished).finally(() => {
       const endMs = monotonicNowMs();
+      recordMessageWait(this.#context, endMs, endMs - slot.dueAtMs, count);
       this.#link.upload.record(bytes, endMs - startMs, endMs);
       this.#link.uploadingBytes -= bytes;
       this.#sending.delete(sending);

@@ -34,6 +34,8 @@ export class StreamPublisher implements Part {
   readonly #sources = new Map<RobotId, Source>();
   /** The times since time zero at which a robot has a word due, the next one last. */
   #schedule: { readonly atMs: number; readonly id: RobotId }[] = [];
+  /** The time since time zero at which this process began to follow the schedule. */
+  #startMs = 0;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(context: GroupContext, members: GroupMembers, stream: WordStream) {
@@ -55,6 +57,7 @@ export class StreamPublisher implements Part {
         withheld.map(({ index }) => ({ atMs: publishAtMs(this.#stream, index), id })),
       )
       .sort((a, b) => b.atMs - a.atMs);
+    this.#startMs = this.#elapsedMs();
     this.#followSchedule();
   }
 
@@ -107,6 +110,8 @@ export class StreamPublisher implements Part {
         return;
       }
       this.#schedule.pop();
+      // A word that became due while the process was down has not waited for the machine.
+      this.#context.reporter.waits.publications.add(elapsedMs - Math.max(atMs, this.#startMs));
       this.#publishDue(id, elapsedMs);
     }
   }

@@ -172,6 +172,32 @@ test("a restarted process publishes no word again, and no delivery counts twice"
   expect(restarted.filter(({ kind }) => kind === "merged")).toMatchObject([{ peers: ["r2"] }]);
 });
 
+test("marks the latency after a pause that is too short for the mean lag to show", async () => {
+  const dir = tempDirectory();
+  writeFileSync(
+    join(dir, "stall.mjs"),
+    `export default {
+      promisesConvergence: false,
+      start: (robot) => ({
+        onMessage({ name, words }) {
+          if (name !== "publish") return;
+          if (words[0] === 60) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
+          robot.send(robot.neighbors[0], "word", { words });
+        },
+      }),
+    };`,
+  );
+  const flags =
+    "--protocol ./stall.mjs --robots 2 --robots-per-process 2 --latency 1s --gossip-interval 1s --words 100 --publish-every 20ms --warm-up 0 --cool-down 3s";
+  const { stdout } = await hearsay(
+    ["run", ...onSharedRedis(freshRun(), dir), ...flags.split(" ")],
+    {
+      cwd: dir,
+    },
+  );
+  expect(stdout).toMatch(/latency +median .* \(overloaded\)\n/);
+});
+
 test.each([
   ["Redis has trimmed events", 2, "events were dropped before they could be counted"],
   ["a process stays silent", 1, "r2 did not report the end of the run"],
