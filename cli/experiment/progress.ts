@@ -4,7 +4,8 @@
  * @module
  */
 import { formatDuration, formatThousands, pluralize } from "../../lib/format.ts";
-import { createProgressView } from "../../ui/terminal/progress.ts";
+import { describeCurrentRounds } from "../../lib/gossip/observation.ts";
+import { createProgressView, LOG_INTERVAL_MS, LONG_RUN_MS } from "../../ui/terminal/progress.ts";
 import { canRedraw } from "../../ui/terminal/terminal.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { isObserved } from "../../lab/experiment/combination.ts";
@@ -14,13 +15,12 @@ import {
   type RunBatch,
   type RowJournal,
 } from "../../lab/experiment/rows.ts";
-import type { BatchProgress } from "../../lab/experiment/runner.ts";
+import type { BatchProgress, RunSource } from "../../lab/experiment/runner.ts";
 import type { QueueStatus } from "../../lab/queue/queue_runner.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 
-/** How often the progress is shown on a terminal, and in a log. */
+/** How often the progress is shown on a terminal. */
 const REDRAW_INTERVAL_MS = 200;
-const LOG_INTERVAL_MS = 15_000;
 
 /** How far a run may exceed twice its expected time before the estimate is withdrawn. */
 const OVERRUN_MS = 2000;
@@ -55,7 +55,11 @@ export class ExperimentProgress implements BatchProgress {
   readonly #queueTimer: NodeJS.Timeout | undefined;
   readonly #startMs = performance.now();
   readonly #times = new Map<RunBatch, BatchTimes>();
-  readonly #running = new Set<{ readonly times: BatchTimes; readonly startMs: number }>();
+  readonly #running = new Set<{
+    readonly times: BatchTimes;
+    readonly startMs: number;
+    readonly source: RunSource;
+  }>();
   readonly #failureKeys = new Set<string>();
   readonly #runner: RunnerState;
   readonly #noun: string;
@@ -81,8 +85,8 @@ export class ExperimentProgress implements BatchProgress {
     this.#total = batches.length * batches[0]!.seeds.length;
   }
 
-  start(batch: RunBatch): (row: ExperimentRow, durationMs?: number) => void {
-    const run = { times: this.#times.get(batch)!, startMs: performance.now() };
+  start(batch: RunBatch, source: RunSource): (row: ExperimentRow, durationMs?: number) => void {
+    const run = { times: this.#times.get(batch)!, startMs: performance.now(), source };
     // A queued run starts later, when a worker takes it.
     if (!this.#runner.status) this.#running.add(run);
     return ({ status, notes }, durationMs = performance.now() - run.startMs) => {
@@ -124,7 +128,13 @@ export class ExperimentProgress implements BatchProgress {
     const time = leftMs === undefined ? `${duration} so far` : `about ${duration} left`;
     const { status } = this.#runner;
     const failures = this.#failures > 0 && `${formatThousands(this.#failures)} failed`;
-    const note = [status && describeWorkers(status), time, failures].filter(Boolean).join(", ");
+    const longRuns = [...this.#running]
+      .filter(({ startMs }) => performance.now() - startMs >= LONG_RUN_MS)
+      .flatMap(({ source }) => source.unfinished ?? []);
+    const rounds = describeCurrentRounds(longRuns);
+    const note = [status && describeWorkers(status), rounds, time, failures]
+      .filter(Boolean)
+      .join(", ");
     // An elapsed time of 0 hides the bar's own estimate, which assumes runs of equal size.
     this.#view.show({ done: this.#done, total: this.#total, elapsedMs: 0, noun: this.#noun, note });
     if (!this.#isLive)

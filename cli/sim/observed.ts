@@ -4,8 +4,14 @@
  * @module
  */
 import { writeFileSync } from "node:fs";
+import type { SweepResult } from "../../lab/sweep/sweep.ts";
 import { formatThousands } from "../../lib/format.ts";
-import { curveCsv, formatObserved } from "../../lib/gossip/observation.ts";
+import {
+  curveCsv,
+  formatObserved,
+  namesOf,
+  type ObservedRound,
+} from "../../lib/gossip/observation.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { Tally } from "../../lib/simulation/tally.ts";
 import { renderLine } from "../../ui/terminal/line.ts";
@@ -17,11 +23,7 @@ import { columnsOf, printNotice } from "../../ui/terminal/wrap.ts";
 /** Returns a table with the curves of one run, or with the final values of several. */
 export function observedTable({ runs, totals: { observation } }: Tally, stream: Output): string[] {
   if (observation === undefined || observation.names.length === 0) return [];
-  if (runs === 1) {
-    const space = { glyphs: glyphsOf(process.env), columns: columnsOf(stream) };
-    const isColored = hasColor(stream, process.env);
-    return observationLines(observation, space).map((line) => renderLine(line, isColored));
-  }
+  if (runs === 1) return curveTable(observation.curve, stream, observation.names);
   const rows = observation.names.map((name) => {
     const range = observation.ranges[name];
     const values = [observation.values[name], range?.min, range?.max];
@@ -35,9 +37,23 @@ export function observedTable({ runs, totals: { observation } }: Tally, stream: 
   );
 }
 
-/** Writes the curve of a single run, if it has finished. @throws UserError if that fails. */
-export function saveCurve({ totals: { observation } }: Tally, path: string): void {
-  if (!observation) return printNotice(`note: ${path} was not written, as the run did not finish`);
+/** Returns a table with the last values and the curves of one run. It has no lines without a round. */
+export function curveTable(
+  curve: readonly ObservedRound[],
+  stream: Output,
+  names: readonly string[] = namesOf(curve),
+): string[] {
+  const space = { glyphs: glyphsOf(process.env), columns: columnsOf(stream) };
+  const isColored = hasColor(stream, process.env);
+  return observationLines({ names, curve }, space).map((line) => renderLine(line, isColored));
+}
+
+/** Writes the curve of a single run, as far as it has got. @throws UserError if that fails. */
+export function saveCurve({ tally, interrupted }: SweepResult, path: string): void {
+  const curve = interrupted?.curve ?? [];
+  const observation = tally.totals.observation ?? { names: namesOf(curve), curve };
+  if (observation.curve.length === 0)
+    return printNotice(`note: ${path} was not written, as no round was observed`);
   try {
     writeFileSync(path, curveCsv(observation));
   } catch (error) {

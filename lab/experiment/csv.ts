@@ -5,10 +5,16 @@
  * @module
  */
 import { durationArgument } from "../../lib/format.ts";
-import { CURVE_COLUMNS } from "../../lib/gossip/observation.ts";
+import { CURVE_COLUMNS, namesOf } from "../../lib/gossip/observation.ts";
 import { type ExperimentSubject, type ExperimentSummary, measureNames } from "../charts/summary.ts";
 import { costPeriodOf } from "./combination.ts";
-import { type ExperimentRow, isUnreached, type RowJournal, type RunBatch } from "./rows.ts";
+import {
+  type ExperimentRow,
+  type InterruptedRun,
+  isUnreached,
+  type RowJournal,
+  type RunBatch,
+} from "./rows.ts";
 
 /** The upload counts of a run without a bandwidth limit, if other runs have one. */
 export const UNLIMITED_UPLOADS = { dropped: 0, backlog: 0, saturated: 0 };
@@ -81,15 +87,25 @@ export function reportedRows(
 }
 
 /** Yields one line for each observed round, run by run, because all of them may not fit in memory. */
-export function* curvesCsv(batches: readonly RunBatch[], journal: RowJournal): Generator<string> {
-  const names = journal.observedNames(batches);
+export function* curvesCsv(
+  batches: readonly RunBatch[],
+  journal: RowJournal,
+  interrupted: readonly InterruptedRun[],
+): Generator<string> {
+  const names = [
+    ...new Set([
+      ...journal.observedNames(batches),
+      ...interrupted.flatMap(({ curve }) => namesOf(curve)),
+    ]),
+  ];
   const settings = Object.keys(batches[0]!.combination.cells);
-  yield csvLine([...settings, "mode", "seed", ...CURVE_COLUMNS, ...names]);
+  yield csvLine([...settings, "mode", "seed", "status", ...CURVE_COLUMNS, ...names]);
   for (const batch of batches) {
     for (const seed of batch.seeds) {
-      const run = [...Object.values(batch.combination.cells), batch.mode, seed];
-      yield journal
-        .readCurve(batch, seed)
+      const unfinished = interrupted.find((each) => each.batch === batch && each.seed === seed);
+      const status = unfinished ? "interrupted" : journal.get(batch, seed)?.status;
+      const run = [...Object.values(batch.combination.cells), batch.mode, seed, status];
+      yield (unfinished?.curve ?? journal.readCurve(batch, seed))
         .map(({ round, timeMs, robotsUp, missingReports, values }) =>
           csvLine([
             ...run,

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { UnfinishedRun } from "../../lib/gossip/observation.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import { SimThread, type SimThreadOptions, WorkerExitError } from "../sweep/sim_thread.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
@@ -10,7 +11,14 @@ import { isOutageRule } from "../../lib/faults/plan.ts";
 import { formatDuration } from "../../lib/format.ts";
 import { heapMbOf } from "../sweep/plan.ts";
 import type { Combination, SimulatedCombination } from "./combination.ts";
-import { type ExperimentRow, failedRow, rowOf, type RowJournal, type RunBatch } from "./rows.ts";
+import {
+  type ExperimentRow,
+  failedRow,
+  type InterruptedRun,
+  rowOf,
+  type RowJournal,
+  type RunBatch,
+} from "./rows.ts";
 import { availableParallelism } from "node:os";
 
 /** A row as a runner returns it. */
@@ -19,12 +27,25 @@ export interface TimedRow extends ExperimentRow {
   readonly durationMs?: number;
 }
 
+/** Tells how far a run has got, if it has started. It keeps its state once the run is stopped. */
+export interface RunSource {
+  readonly unfinished: UnfinishedRun | undefined;
+}
+
 /** Performs runs in the simulator, on the workers of a queue, or on real robots. */
 export interface ExperimentRunner {
   /** Number of runs that may be in progress at once. */
   readonly jobs: number;
-  /** Performs a run. Its failure is a row, not an error. */
-  run(combination: Combination, seed: number): Promise<TimedRow>;
+  /**
+   * Performs a run. Its failure is a row, not an error.
+   *
+   * @param watch Receives the source of the run's state so far. A queue does not know it.
+   */
+  run(
+    combination: Combination,
+    seed: number,
+    watch: (source: RunSource) => void,
+  ): Promise<TimedRow>;
   /** Ends the runs that are in progress, and releases their resources. */
   stop(): Promise<void>;
 }
@@ -32,7 +53,7 @@ export interface ExperimentRunner {
 /** Follows the runs of {@linkcode runBatches}. */
 export interface BatchProgress {
   /** Records the start of a run, and returns the function that records its end. */
-  start(batch: RunBatch): (row: ExperimentRow, durationMs?: number) => void;
+  start(batch: RunBatch, source: RunSource): (row: ExperimentRow, durationMs?: number) => void;
   close(): void;
 }
 
@@ -43,6 +64,7 @@ const REPEAT_TIME_FACTOR = 10;
  * Adds the missing rows of `batches`, which share a mode, to the journal until `signal` aborts.
  *
  * @param checkJournal Called at the start and after each run. Its error stops the other runs.
+ * @returns The runs that `signal` has ended.
  */
 export async function runBatches(
   batches: readonly RunBatch[],
@@ -51,12 +73,13 @@ export async function runBatches(
   progress: BatchProgress,
   signal: AbortSignal,
   checkJournal?: () => void,
-): Promise<void> {
+): Promise<InterruptedRun[]> {
   // Going seed by seed keeps an interrupted experiment balanced, and soon times every combination.
   const pending = batches[0]!.seeds.flatMap((seed) =>
     batches.filter((batch) => !journal.get(batch, seed)).map((batch) => ({ batch, seed })),
   );
   const queue = pending.values();
+  const interrupted: InterruptedRun[] = [];
   let isStopped = signal.aborted;
   const stop = (): Promise<void> => {
     isStopped = true;
@@ -66,9 +89,20 @@ export async function runBatches(
   const work = async (): Promise<void> => {
     for (const { batch, seed } of queue) {
       if (isStopped) return;
-      const finish = progress.start(batch);
-      const { durationMs, ...row } = await runner.run(batch.combination, seed);
-      if (isStopped) return;
+      let source: RunSource | undefined;
+      const finish = progress.start(batch, {
+        get unfinished() {
+          return source?.unfinished;
+        },
+      });
+      const { durationMs, ...row } = await runner.run(batch.combination, seed, (given) => {
+        source = given;
+      });
+      if (isStopped) {
+        const unfinished = source?.unfinished;
+        if (unfinished) interrupted.push({ batch, seed, ...unfinished });
+        return;
+      }
       journal.add(batch, seed, row);
       finish(row, durationMs);
       checkJournal?.();
@@ -78,6 +112,9 @@ export async function runBatches(
   try {
     checkJournal?.();
     await Promise.all(Array.from({ length: runner.jobs }, work));
+    return interrupted.sort(
+      (a, b) => batches.indexOf(a.batch) - batches.indexOf(b.batch) || a.seed - b.seed,
+    );
   } finally {
     signal.removeEventListener("abort", onAbort);
     progress.close();
@@ -109,10 +146,15 @@ export class SimulatedRunner implements ExperimentRunner {
     };
   }
 
-  async run(combination: SimulatedCombination, seed: number): Promise<ExperimentRow> {
+  async run(
+    combination: SimulatedCombination,
+    seed: number,
+    watch?: (source: RunSource) => void,
+  ): Promise<ExperimentRow> {
     const { series, protocolSource } = combination.simulation;
     const untilCoverage = this.#targetCoverage;
     const thread = this.#idle.pop() ?? this.#startThread();
+    watch?.(thread);
     try {
       const { outcome } = await thread.perform<"measure">({
         kind: "measure",

@@ -5,6 +5,7 @@
  * @module
  */
 import type { GossipTimeline, TimelineSample } from "../../lib/gossip/measurements.ts";
+import type { ObservedRound } from "../../lib/gossip/observation.ts";
 import type { GossipResult, GossipTotals } from "../../lib/gossip/result.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
@@ -25,9 +26,10 @@ export interface GoalOptions {
   readonly wheel: TimingWheel;
   readonly faults: ScenarioFaults;
   readonly steps: StepDispatcher;
-  /** See the options of `simulate` for these two. */
+  /** See the options of `simulate` for these three. */
   readonly untilCoverage: number | undefined;
   readonly protocolModule: ProtocolModule | undefined;
+  readonly onObserved: ((row: ObservedRound) => void) | undefined;
 }
 
 /** The part of the event loop that a goal uses. */

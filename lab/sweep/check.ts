@@ -3,14 +3,15 @@
  *
  * @module
  */
-import { pluralize } from "../../lib/format.ts";
+import { formatThousands, pluralize } from "../../lib/format.ts";
+import { describeCurrentRounds } from "../../lib/gossip/observation.ts";
 import { DETERMINISTIC, NO_ESCAPE } from "../../lib/simulation/exceptions.ts";
 import { writeReplay } from "../../lib/simulation/replay_file.ts";
 import type { Scenario } from "../../lib/simulation/scenario.ts";
 import { countSeeds, type Series } from "../../lib/simulation/seeds.ts";
 import { shrink, type Shrinker, type ShrunkScenario } from "../../lib/simulation/shrink.ts";
 import { driveAsync } from "../../lib/simulation/shrinking.ts";
-import type { ProgressView } from "../../ui/terminal/progress.ts";
+import { LONG_RUN_MS, type ProgressView } from "../../ui/terminal/progress.ts";
 import { type EvidenceCheck, whySweepIsInconclusive } from "./inconclusive.ts";
 import { SimThread, type SimThreadOptions, WorkerExitError } from "./sim_thread.ts";
 import { sweep, type SweepOptions, type SweepResult } from "./sweep.ts";
@@ -42,6 +43,8 @@ interface SeedCheckOptions extends Pick<
   /** Ends the check with the seeds that have finished, and the smallest failure found so far. */
   readonly signal: AbortSignal;
   readonly progress?: ProgressView;
+  /** Called with each update of `progress` that names the current round. */
+  readonly onLongRun?: (text: string) => void;
 }
 
 /** The result of a sweep, with its first failure or the reason why it is inconclusive. */
@@ -67,12 +70,19 @@ export async function checkSeeds<S extends Scenario>(
 ): Promise<CheckedSweep<S>> {
   const { seeds, durationMs, progress } = options;
   const total = countSeeds(seeds);
+  let latest = { done: 0, atMs: 0 };
   const result = await sweep({
     ...options,
     ...target,
-    onProgress: ({ done, failures, elapsedMs }) => {
-      const note = failures > 0 ? { note: pluralize(failures, "failure") } : {};
-      progress?.show({ done, total, elapsedMs, durationMs, noun: "seed", ...note });
+    onProgress: ({ done, failures, elapsedMs, running }) => {
+      if (done !== latest.done) latest = { done, atMs: elapsedMs };
+      const rounds = elapsedMs - latest.atMs >= LONG_RUN_MS && describeCurrentRounds(running);
+      const note = [rounds, failures > 0 && pluralize(failures, "failure")]
+        .filter(Boolean)
+        .join(", ");
+      progress?.show({ done, total, elapsedMs, durationMs, noun: "seed", ...(note && { note }) });
+      if (rounds)
+        options.onLongRun?.(`${formatThousands(done)} of ${pluralize(total, "seed")}, ${note}`);
     },
   });
   target.checkResult?.(result);

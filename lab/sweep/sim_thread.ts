@@ -5,9 +5,17 @@
  */
 import { getCompileCacheDir } from "node:module";
 import { Worker } from "node:worker_threads";
+import type { ObservedRound, UnfinishedRun } from "../../lib/gossip/observation.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
-import { type TaskResult, SIGNAL, type SimulationTask, type WorkerSettings } from "./task.ts";
+import {
+  NO_ROUND,
+  type ObservedRounds,
+  type TaskResult,
+  SIGNAL,
+  type SimulationTask,
+  type WorkerSettings,
+} from "./task.ts";
 
 export interface SimThreadOptions {
   /**
@@ -58,9 +66,12 @@ export class SimThread {
   #error: Error | undefined;
   #hasExited = false;
   #taskCount = 0;
+  /** The rounds of the latest run that has sent any, and the value of `done` during that run. */
+  #observed: { readonly done: number; readonly curve: ObservedRound[] } | undefined;
 
   constructor(options: SimThreadOptions = {}) {
     const { simulator, protocolSource, isMuted = false, heapMb = 0, robots = 0 } = options;
+    Atomics.store(this.#signals, SIGNAL.currentRound, NO_ROUND);
     const settings: WorkerSettings = {
       simulator: simulator?.href,
       protocolSource,
@@ -82,7 +93,11 @@ export class SimThread {
     });
     if (isMuted) this.#worker.stderr.resume();
     if (protocolSource) this.#watchForHangs(robots);
-    this.#worker.on("message", (report: TaskResult) => this.#waiting?.onReport(report));
+    this.#worker.on("message", (message: TaskResult | ObservedRounds) => {
+      if (message.kind !== "observed") return this.#waiting?.onReport(message);
+      if (this.#observed?.done !== message.done) this.#observed = { done: message.done, curve: [] };
+      this.#observed.curve.push(...message.rows);
+    });
     this.#worker.on("error", (error: NodeJS.ErrnoException) => {
       if (error?.code === "ERR_WORKER_OUT_OF_MEMORY")
         this.#error ??= new WorkerExitError("it ran out of memory");
@@ -100,6 +115,14 @@ export class SimThread {
     return Atomics.load(this.#signals, SIGNAL.done);
   }
 
+  /** The run of robots that is in progress, or that was when the worker was terminated. */
+  get unfinished(): UnfinishedRun | undefined {
+    const round = Atomics.load(this.#signals, SIGNAL.currentRound);
+    if (round === NO_ROUND) return undefined;
+    const curve = this.#observed?.done === this.done ? this.#observed.curve : [];
+    return { round: Math.max(round, curve.at(-1)?.round ?? 0), curve };
+  }
+
   /**
    * Runs a task on the worker. Only one task may be pending at a time.
    *
@@ -111,6 +134,7 @@ export class SimThread {
   ): Promise<Extract<TaskResult, { readonly kind: K }>> {
     if (this.#hasExited) return Promise.reject(this.#error);
     this.#taskCount += 1;
+    this.#observed = undefined;
     return new Promise((resolve, reject) => {
       this.#waiting = {
         reject,

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { UnfinishedRun } from "../../lib/gossip/observation.ts";
 import { NO_ESCAPE } from "../../lib/simulation/exceptions.ts";
 import { countSeeds, seedOf, type SeedRange, type Series } from "../../lib/simulation/seeds.ts";
 import { Tally, type TallyData } from "../../lib/simulation/tally.ts";
@@ -49,6 +50,8 @@ export interface SweepProgress {
   /** Number of failing runs so far. A run is counted only after all earlier seeds have finished. */
   readonly failures: number;
   readonly elapsedMs: number;
+  /** The runs of robots that are in progress. */
+  readonly running: readonly UnfinishedRun[];
 }
 
 export interface SweepResult {
@@ -56,6 +59,8 @@ export interface SweepResult {
   readonly tally: Tally;
   /** First unfinished seed; absent if the sweep completed. */
   readonly next?: number;
+  /** The run of that seed, if the abort has ended it. The tally does not include it. */
+  readonly interrupted?: UnfinishedRun & { readonly seed: string };
   readonly elapsedMs: number;
   /** One-line error message, if a worker crash ended the sweep. */
   readonly died?: string;
@@ -87,6 +92,8 @@ class Sweep {
   /** First seed whose result has not yet been added to the statistics. */
   #next: number;
   #crash: Pick<SweepResult, "died" | "crash"> | undefined;
+  /** The runs that the abort has ended, by the number of their seed. */
+  readonly #interrupted = new Map<number, UnfinishedRun | undefined>();
   #stopping = false;
   #stopTimer: NodeJS.Timeout | undefined;
 
@@ -114,6 +121,7 @@ class Sweep {
         done: this.#done(),
         failures: this.#tally.failures,
         elapsedMs: this.#elapsedMs(),
+        running: this.#threads.flatMap((thread) => thread.unfinished ?? []),
       });
     const timer = setInterval(reportProgress, PROGRESS_INTERVAL_MS);
     try {
@@ -128,10 +136,14 @@ class Sweep {
       await Promise.all(this.#threads.map((thread) => thread.terminate()));
     }
     reportProgress();
+    const interrupted = this.#interrupted.get(this.#next);
     return {
       tally: this.#tally,
       elapsedMs: this.#elapsedMs(),
       ...(this.#next <= seeds.last && { next: this.#next }),
+      ...(interrupted && {
+        interrupted: { seed: seedOf(this.#options.series, this.#next), ...interrupted },
+      }),
       ...this.#crash,
     };
   }
@@ -147,6 +159,7 @@ class Sweep {
         this.#onChunkDone(chunk, done, tally);
       } catch (error) {
         if (!(error instanceof WorkerExitError)) throw error;
+        if (this.#stopping) this.#interrupted.set(chunk.first + thread.done, thread.unfinished);
         this.#onWorkerExit(chunk, thread.done, error.message);
         return;
       }

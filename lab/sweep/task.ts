@@ -4,6 +4,7 @@
  * @module
  */
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
+import type { ObservedRound } from "../../lib/gossip/observation.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { Scenario } from "../../lib/simulation/scenario.ts";
 import type { Series } from "../../lib/simulation/seeds.ts";
@@ -37,6 +38,14 @@ export type TaskResult =
   | { readonly kind: "one"; readonly outcome: SimulationOutcome }
   | { readonly kind: "measure"; readonly outcome: SimulationOutcome };
 
+/** The rounds that were observed since the last such message. They survive the worker's termination. */
+export interface ObservedRounds {
+  readonly kind: "observed";
+  /** The value of `SIGNAL.done` during their run. */
+  readonly done: number;
+  readonly rows: readonly ObservedRound[];
+}
+
 /** The `workerData` passed to a simulation worker. */
 export interface WorkerSettings {
   /** URL of the simulator module; see {@linkcode loadSimulator}. */
@@ -54,4 +63,9 @@ export const SIGNAL = {
   done: 1,
   /** Identifies the running call of a protocol, and is 0 between calls. */
   currentCall: 2,
+  /** The round of the current run, or {@linkcode NO_ROUND}. */
+  currentRound: 3,
 } as const;
+
+/** The current round between runs, and in a simulator that has no rounds. */
+export const NO_ROUND = -1;

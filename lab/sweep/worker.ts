@@ -7,11 +7,25 @@
 import { parentPort, workerData } from "node:worker_threads";
 import type { ProtocolModule } from "../../robots/protocols/choice.ts";
 import { compileProtocol, type ProtocolSource } from "../../robots/protocols/compile.ts";
+import type { ObservedRound } from "../../lib/gossip/observation.ts";
+import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
+import type { Scenario } from "../../lib/simulation/scenario.ts";
+import type { SimulateOptions } from "../simulator/simulate.ts";
 import { loadSimulator } from "./load_simulator.ts";
 import { Tally } from "../../lib/simulation/tally.ts";
 import type { Series } from "../../lib/simulation/seeds.ts";
-import { type TaskResult, SIGNAL, type SimulationTask, type WorkerSettings } from "./task.ts";
+import {
+  NO_ROUND,
+  type ObservedRounds,
+  type TaskResult,
+  SIGNAL,
+  type SimulationTask,
+  type WorkerSettings,
+} from "./task.ts";
 import { trialAsync } from "./trial.ts";
+
+/** Minimum time between two messages with observed rounds. Short runs thus send none. */
+const OBSERVED_INTERVAL_MS = 20;
 
 const { simulator, protocolSource, signals } = workerData as WorkerSettings;
 const shared = new Int32Array(signals);
@@ -20,6 +34,7 @@ const modules = new Map<string, ProtocolModule>();
 const options = {
   protocolModule: moduleOf(protocolSource),
   currentCall: shared.subarray(SIGNAL.currentCall),
+  currentRound: shared.subarray(SIGNAL.currentRound),
 };
 
 parentPort!.on("message", (task: SimulationTask) => void perform(task));
@@ -41,13 +56,32 @@ async function run(task: SimulationTask): Promise<TaskResult> {
     const { scenario, checked = true } = task;
     return { kind: "one", outcome: await trialAsync(scenario, simulate, { ...options, checked }) };
   }
-  const outcome = await trialAsync(scenarioOf(task.series, task.seed), simulate, {
-    ...options,
+  const outcome = await watchedTrial(scenarioOf(task.series, task.seed), {
     protocolModule: moduleOf(task.protocolSource),
     checked: false,
     untilCoverage: task.untilCoverage,
   });
   return { kind: "measure", outcome };
+}
+
+/** Runs a scenario, and lets the main thread follow it. */
+async function watchedTrial(
+  scenario: Scenario,
+  overrides: SimulateOptions = {},
+): Promise<SimulationOutcome> {
+  const rows: ObservedRound[] = [];
+  let sentAtMs = performance.now();
+  const onObserved = (row: ObservedRound): void => {
+    rows.push(row);
+    if (performance.now() - sentAtMs < OBSERVED_INTERVAL_MS) return;
+    sentAtMs = performance.now();
+    const done = Atomics.load(shared, SIGNAL.done);
+    const message: ObservedRounds = { kind: "observed", done, rows: rows.splice(0) };
+    parentPort!.postMessage(message, []);
+  };
+  const outcome = await trialAsync(scenario, simulate, { ...options, ...overrides, onObserved });
+  Atomics.store(shared, SIGNAL.currentRound, NO_ROUND);
+  return outcome;
 }
 
 /** Compiles each file once, so that later runs use the code that V8 has optimized. */
@@ -64,7 +98,7 @@ async function runSeeds(series: Series, first: number, count: number): Promise<T
   Atomics.store(shared, SIGNAL.done, 0);
   while (done < count && !tally.protocolError && Atomics.load(shared, SIGNAL.stop) === 0) {
     const scenario = scenarioOf(series, first + done);
-    tally.add(scenario, await trialAsync(scenario, simulate, options));
+    tally.add(scenario, await watchedTrial(scenario));
     done += 1;
     Atomics.store(shared, SIGNAL.done, done);
   }

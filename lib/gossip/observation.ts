@@ -73,3 +73,25 @@ export function describeMissingReports(curve: readonly ObservedRound[]): string 
   const last = curve.at(-1)!.missingReports > 0 ? ", including the last" : "";
   return `reports were missing in ${formatThousands(count)} of ${pluralize(curve.length, "observed round")}${last}`;
 }
+
+/** The state of a run that has not ended. It is never a result, and enters no mean. */
+export interface UnfinishedRun {
+  /** Number of whole gossip intervals since time zero. */
+  readonly round: number;
+  /** The rounds that an observer has seen so far. It is empty if there is no observer. */
+  readonly curve: readonly ObservedRound[];
+}
+
+/** Returns the names that have a value in a curve, in order of appearance. */
+export function namesOf(curve: readonly ObservedRound[]): string[] {
+  return [...new Set(curve.values().flatMap(({ values }) => Object.keys(values)))];
+}
+
+/** Says how far some runs have got, as in `round 7` or `rounds 7 to 12`, unless there are none. */
+export function describeCurrentRounds(runs: readonly UnfinishedRun[]): string | undefined {
+  if (runs.length === 0) return undefined;
+  const rounds = runs.map(({ round }) => round);
+  const first = formatThousands(Math.min(...rounds));
+  const last = formatThousands(Math.max(...rounds));
+  return first === last ? `round ${first}` : `rounds ${first} to ${last}`;
+}

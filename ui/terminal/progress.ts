@@ -20,6 +20,12 @@ const COLUMNS_DEFAULT = 80;
  */
 const RATE_MS_MIN = 500;
 
+/** Time after which a run's current round is shown. Those of shorter runs would only flicker. */
+export const LONG_RUN_MS = 1000;
+
+/** Time between two lines of progress if the output is a pipe or a file. */
+export const LOG_INTERVAL_MS = 15_000;
+
 export interface RobotProgress {
   readonly done: number;
   readonly total: number;

@@ -12,10 +12,18 @@ import { summarize } from "../../../lab/experiment/summarize.ts";
 import { RESERVED_NAMES } from "../../../robots/protocols/observer.ts";
 import { listSettings, settingColumn } from "../../../robots/settings.ts";
 import { mean } from "../../../tools/statistics.ts";
-import { tempDirectory } from "../../support/hearsay.ts";
+import { eventually } from "../../support/eventually.ts";
+import { startHearsay, tempDirectory } from "../../support/hearsay.ts";
+import { REQUIRES_LINUX } from "../../support/requirements.ts";
 import { LONG } from "../../support/runs.ts";
 import { hearsayInProcess } from "../in_process.ts";
-import { argumentsFor, experiment, OBSERVED_PROTOCOL, readCsv } from "./support.ts";
+import {
+  argumentsFor,
+  experiment,
+  HANGING_OBSERVER,
+  OBSERVED_PROTOCOL,
+  readCsv,
+} from "./support.ts";
 
 function directoryWithProtocol(): string {
   const cwd = tempDirectory();
@@ -268,4 +276,24 @@ test("does not take the same slow call of successive runs for an endless loop", 
   expect((await experiment(`${options} --seeds 4`, cwd)).code).toBe(0);
   // With this many seeds, one task of `sim` covers several runs.
   expect((await hearsayInProcess(`sim ${options} --seeds 9`.split(" "), { cwd })).code).toBe(0);
+});
+
+test("keeps the rounds of an interrupted run, but not as a result", REQUIRES_LINUX, async () => {
+  const cwd = tempDirectory();
+  writeFileSync(join(cwd, "mine.mjs"), HANGING_OBSERVER);
+  const options = "--protocol mine.mjs:rounds=1,10 --seeds 1 --jobs 1";
+  const running = startHearsay(argumentsFor(options), { cwd });
+  await eventually(() => running.stderr().includes("hanging"));
+  running.process.kill("SIGINT");
+  const { code, stdout } = await running.finished;
+  expect(code).toBe(130);
+  expect(JSON.parse(stdout)).toMatchObject({
+    combinations: [{ levels: { protocol_rounds: "1" }, runs: 1 }],
+    interrupted: [{ levels: { protocol_rounds: "10" }, seed: 1, values: { twice: 4 } }],
+  });
+  const { rows } = readCsv(cwd, "out.curves.csv");
+  expect(rows.map(({ status, round }) => `${status} ${round}`).join()).toBe(
+    "measured 0,measured 1,interrupted 0,interrupted 1,interrupted 2",
+  );
+  expect(readFileSync(join(cwd, "out.jsonl"), "utf8").match(/"id"/g)).toHaveLength(1);
 });

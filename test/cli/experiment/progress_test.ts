@@ -1,11 +1,11 @@
 /** Tests the progress of an experiment, whose runs take a scripted time. */
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { ExperimentRow, RowJournal, RunBatch } from "../../../lab/experiment/rows.ts";
-import { runBatches } from "../../../lab/experiment/runner.ts";
+import { type ExperimentRunner, runBatches } from "../../../lab/experiment/runner.ts";
 import { sleep } from "../../../lib/platform/deadline.ts";
 import { ExperimentProgress } from "../../../cli/experiment/progress.ts";
 
-test("estimates the time left only once every combination has been timed", async () => {
+test("shows the current round, and the time left only once every combination has been timed", async () => {
   vi.useFakeTimers();
   const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
   onTestFinished(() => {
@@ -22,9 +22,13 @@ test("estimates the time left only once every combination has been timed", async
     rowsOf: () => [],
     add: () => {},
   } as unknown as RowJournal;
-  const runner = {
+  const runner: ExperimentRunner = {
     jobs: 1,
-    run: () => sleep(11_000).then(() => ({}) as ExperimentRow),
+    async run(_combination, _seed, watch) {
+      watch({ unfinished: { round: 1200, curve: [] } });
+      await sleep(11_000);
+      return {} as ExperimentRow;
+    },
     stop: async () => {},
   };
   const progress = new ExperimentProgress(batches, journal, runner);
@@ -32,6 +36,6 @@ test("estimates the time left only once every combination has been timed", async
   await vi.advanceTimersByTimeAsync(44_000);
   await done;
   const output = write.mock.calls.join("");
-  expect(output).toContain("1 of 4 real runs, 15 s so far");
-  expect(output).toContain("2 of 4 real runs, about 14 s left");
+  expect(output).toContain("1 of 4 real runs, round 1,200, 15 s so far");
+  expect(output).toContain("2 of 4 real runs, round 1,200, about 14 s left");
 });

@@ -82,6 +82,17 @@ export const OBSERVED_PROTOCOL = `export default {
   },
 };`;
 
+/** Takes 50 ms for each round, and never returns from round 3. */
+export const HANGING_OBSERVER = `export default {
+  parameters: { rounds: 10 },
+  start: () => ({ report: () => 0 }),
+  observe: () => (_, round) => {
+    if (round === 3) console.error("hanging");
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, round === 3 ? Infinity : 50);
+    return { twice: 2 * round };
+  },
+};`;
+
 function cellsOf(line: string): string[] {
   return Array.from(
     `${line},`.matchAll(/(?:"((?:[^"]|"")*)"|([^,"]*)),/gy),

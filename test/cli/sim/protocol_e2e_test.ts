@@ -1,11 +1,13 @@
 /** Tests `hearsay sim` with `--protocol` and `--topology`, on real files and worker threads. */
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
 import { eventually } from "../../support/eventually.ts";
-import { startHearsay } from "../../support/hearsay.ts";
+import { startHearsay, tempDirectory } from "../../support/hearsay.ts";
 import { REQUIRES_LINUX } from "../../support/requirements.ts";
 import { LONG } from "../../support/runs.ts";
+import { HANGING_OBSERVER } from "../experiment/support.ts";
 import type { CommandResult } from "../in_process.ts";
 import { enterTempDirectory, sim } from "./fixture.ts";
 
@@ -265,6 +267,25 @@ describe("a mistake in a protocol", () => {
 });
 
 describe("an observed run", () => {
+  test("keeps its rounds after Ctrl-C, even if it hangs", REQUIRES_LINUX, async () => {
+    const cwd = tempDirectory();
+    writeFileSync(join(cwd, "mine.js"), HANGING_OBSERVER);
+    const running = startHearsay(
+      "sim --protocol mine.js --seed 2 --curve a.csv --json".split(" "),
+      { cwd },
+    );
+    await eventually(() => running.stderr().includes("hanging"));
+    running.process.kill("SIGINT");
+    const { code, stdout } = await running.finished;
+    expect(code).toBe(130);
+    expect(JSON.parse(stdout)).toMatchObject({
+      seedsDone: 0,
+      observation: null,
+      interrupted: { seed: "2", curve: [0, 2, 4].map((twice) => ({ values: { twice } })) },
+    });
+    expect(readFileSync(join(cwd, "a.csv"), "utf8")).toMatch(/,twice\n0,.*\n1,.*\n2,200,10,0,4\n$/);
+  });
+
   test("has the same numbers in its summary, JSON, trace and curve, and no secret", async () => {
     enterTempDirectory();
     const [text, json, trace] = [
