@@ -15,13 +15,18 @@ const WEIGHT_MIN = 1e-300;
 
 type Half = [sum: number, weight: number];
 
+/** Returns the number that a robot contributes to the mean. The observer uses it too. */
+function inputOf(id: number): number {
+  return id;
+}
+
 const pushSum: Protocol<{ epsilon: number; rounds: number }, Half, number> = {
   parameters: { epsilon: 1e-6, rounds: 1000 },
   validate({ epsilon }) {
     if (epsilon <= 0) throw new Error(`epsilon must be positive, got ${epsilon}`);
   },
   start(robot) {
-    let sum = robot.id;
+    let sum = inputOf(robot.id);
     let weight = 1;
     return {
       onTick() {
@@ -42,19 +47,25 @@ const pushSum: Protocol<{ epsilon: number; rounds: number }, Half, number> = {
     // A robot that never starts adds nothing to the totals, so it is not part of the true mean.
     const started = new Set<number>();
     let total = 0;
+    let totalMagnitude = 0;
     return (estimates) => {
       let lowest = Infinity;
       let highest = -Infinity;
       for (const [id, estimate] of estimates) {
-        if (!started.has(id)) total += id;
-        started.add(id);
+        if (!started.has(id)) {
+          started.add(id);
+          total += inputOf(id);
+          totalMagnitude += Math.abs(inputOf(id));
+        }
         lowest = Math.min(lowest, estimate);
         highest = Math.max(highest, estimate);
       }
       const mean = total / started.size;
-      // Both are relative to the true mean: how wrong the worst robot is, and how far two disagree.
-      const error = Math.max(highest - mean, mean - lowest) / mean;
-      const spread = (highest - lowest) / mean;
+      // This is the true mean unless some inputs are negative, in which case that could be 0.
+      const scale = totalMagnitude / started.size || 1;
+      // These say how wrong the worst robot is, and how far two disagree.
+      const error = Math.max(highest - mean, mean - lowest) / scale;
+      const spread = (highest - lowest) / scale;
       return { error, spread, done: spread < epsilon };
     };
   },

@@ -1,5 +1,5 @@
 /** Tests observed runs in the simulator, from the settings and a real file to the outcome. */
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
@@ -296,6 +296,23 @@ describe("the built-in protocols", () => {
     const { error, spread } = run("push-sum", { loss: 0.2 }).values;
     expect([error! > 1e-3, spread! < 1e-6]).toEqual([true, true]);
   });
+
+  test.for(["id === 1 ? 100 : 0", "-id", "id - 5.5", "0"])(
+    "push-sum's error is true if a copy of it has the inputs %s",
+    (input) => {
+      const source = readFileSync(
+        new URL("../../../robots/protocols/push_sum.ts", import.meta.url),
+        "utf8",
+      );
+      expect(source).toContain("return id;");
+      const path = join(tempDirectory(), "copy.ts");
+      writeFileSync(path, source.replace("return id;", `return ${input};`));
+      const { ending, values } = run(path);
+      expect(ending.kind).toBe("measured");
+      expect(values["error"]).toBeGreaterThanOrEqual(0);
+      expect(values["error"]).toBeLessThan(1e-6);
+    },
+  );
 
   test("Cyclon's observer gives the known values of a ring lattice", () => {
     const topology = "small-world:degree=4:rewire=0";
