@@ -49,6 +49,7 @@ import {
   formatProtocol,
   hasWinner,
 } from "../../robots/protocols/choice.ts";
+import { describeOverlap } from "../../robots/protocols/overlap.ts";
 import { planRun, type LaunchOptions } from "../../coordinator/settings/plan.ts";
 import { addSettingOptions } from "../shared/setting_options.ts";
 import { variableOf } from "../variables.ts";
@@ -322,6 +323,8 @@ function announceFaults(display: RunDisplay, options: RunOptions): void {
   );
   const shortWarmUp = describeShortWarmUp(options);
   if (shortWarmUp !== undefined) display.note(`warning: ${shortWarmUp}`);
+  const overlap = describeOverlap(options, faults, options.network?.latency);
+  if (overlap !== undefined) display.note(`warning: ${overlap}`);
   // Unlike in a simulation, this is not an error, because more robots may join.
   const unknown = findUnknownRobot(robotsInPlan(faults), robots);
   if (unknown !== undefined)

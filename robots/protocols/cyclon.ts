@@ -7,6 +7,9 @@
  * which all robots are known about equally often. A dead peer never answers, so it is forgotten.
  * The paper's random walk for joining is omitted: a robot starts with its neighbors.
  *
+ * The paper assumes that a robot takes part in one exchange at a time. Otherwise, it can give the
+ * same entry to two peers, which spreads the in-degrees. The observer says when that is frequent.
+ *
  * @module
  */
 import type { Protocol } from "./mod.ts";
@@ -14,10 +17,21 @@ import type { Protocol } from "./mod.ts";
 type Entry = [peer: number, age: number];
 type Views = ReadonlyMap<number, number[]>;
 
+interface Report {
+  view: number[];
+  /** The number of the robot's own exchanges that were answered. */
+  exchanges: number;
+  /** The number of those during which the robot took part in another exchange. */
+  overlaps: number;
+}
+
+/** Up to this fraction of overlapping exchanges, `in_degree_sd` rises by less than about 5%. */
+const OVERLAP_FRACTION_MAX = 0.01;
+
 /** The observer computes the clustering of at most this many robots, because it is slow. */
 const CLUSTERING_ROBOTS_MAX = 500;
 
-const cyclon: Protocol<{ size: number; swap: number }, Entry[], number[]> = {
+const cyclon: Protocol<{ size: number; swap: number }, Entry[], Report> = {
   overlay: true,
   // The number of entries in a view, and in a message.
   parameters: { size: 20, swap: 8 },
@@ -31,6 +45,9 @@ const cyclon: Protocol<{ size: number; swap: number }, Entry[], number[]> = {
     // Maps each peer to the age of its entry, in rounds.
     const view = new Map(robot.randomNeighbors(size).map((peer) => [peer, 0]));
     let offered: Entry[] = [];
+    let partner: number | undefined;
+    let wasInterrupted = false;
+    const counts = { exchanges: 0, overlaps: 0 };
 
     function sample(count: number): Entry[] {
       const rest = [...view];
@@ -49,6 +66,14 @@ const cyclon: Protocol<{ size: number; swap: number }, Entry[], number[]> = {
       }
     }
 
+    function countReply(from: number): void {
+      if (partner === undefined) return;
+      counts.exchanges += 1;
+      // A reply from another peer belongs to an earlier round.
+      if (wasInterrupted || from !== partner) counts.overlaps += 1;
+      if (from === partner) partner = undefined;
+    }
+
     return {
       onTick() {
         // A robot that has lost all of its peers joins again.
@@ -57,23 +82,30 @@ const cyclon: Protocol<{ size: number; swap: number }, Entry[], number[]> = {
         for (const [peer, age] of view) view.set(peer, age + 1);
         const [oldest] = [...view].reduce((a, b) => (b[1] > a[1] ? b : a));
         view.delete(oldest);
+        partner = oldest;
+        wasInterrupted = false;
         offered = sample(swap - 1);
         robot.send(oldest, "shuffle", { data: [[robot.id, 0], ...offered] });
       },
       onMessage({ from, name, data }) {
-        if (name === "reply") return merge(data, offered);
+        if (name === "reply") {
+          countReply(from);
+          return merge(data, offered);
+        }
+        wasInterrupted = true;
         const reply = sample(swap);
         robot.send(from, "reply", { data: reply });
         merge(data, reply);
       },
-      report: () => [...view.keys()],
+      report: () => ({ view: [...view.keys()], ...counts }),
     };
   },
   observe(robotCount, { size }) {
-    const note =
+    const sizeNote =
       robotCount <= size + 1 &&
       `a view of ${size} has room for every peer, so nothing is sampled; try --robots ${25 * size} --topology ring`;
-    return (views) => {
+    return (reports) => {
+      const views = new Map([...reports].map(([id, { view }]) => [id, view]));
       // Maps each living robot to those that have it in their view.
       const knownBy = new Map([...views.keys()].map((id): [number, number[]] => [id, []]));
       let deadLinks = 0;
@@ -90,11 +122,20 @@ const cyclon: Protocol<{ size: number; swap: number }, Entry[], number[]> = {
         in_degree: degree,
         in_degree_sd: Math.sqrt(mean(degrees.map((each) => (each - degree) ** 2))),
         dead_links: deadLinks,
-        note,
+        note: sizeNote || describeOverlaps([...reports.values()]),
       };
     };
   },
 };
+
+function describeOverlaps(reports: Report[]): string | false {
+  const overlaps = mean(reports.map((report) => report.overlaps));
+  const exchanges = mean(reports.map((report) => report.exchanges));
+  return (
+    overlaps > OVERLAP_FRACTION_MAX * exchanges &&
+    `more than ${100 * OVERLAP_FRACTION_MAX}% of the exchanges overlapped, so in_degree_sd is higher than in the paper's model; raise --gossip-interval to over ${1 / OVERLAP_FRACTION_MAX} round trips, such as 10s, and do not use --synchronous`
+  );
+}
 
 /** Returns the mean fraction of a robot's pairs of living peers that are linked, in either direction. */
 function clustering(views: Views, knownBy: Views): number {

@@ -314,6 +314,22 @@ describe("the built-in protocols", () => {
     },
   );
 
+  test.for<[SettingValues, boolean]>([
+    [{}, true],
+    [{ gossipMs: 10_000 }, false],
+    [{ gossipMs: 10_000, loss: 0.2, duplicate: 0.2 }, false],
+    [{ gossipMs: 10_000, delayMs: 500 }, true],
+    [{ gossipMs: 10_000, synchronous: true }, true],
+    // Each reply arrives just after the next exchange has begun.
+    [{ latency: "50.1ms" }, true],
+  ])("Cyclon says whether its exchanges overlap with %o", ([settings, overlaps]) => {
+    const { notes } = run("cyclon:size=4:swap=2:rounds=20:observeEvery=20", {
+      robots: 60,
+      ...settings,
+    });
+    expect(notes).toEqual(overlaps ? [expect.stringContaining("raise --gossip-interval")] : []);
+  });
+
   test("Cyclon's observer gives the known values of a ring lattice", () => {
     const topology = "small-world:degree=4:rewire=0";
     expect(run("cyclon:rounds=1", { robots: 30, topology }).curve[0]!.values).toEqual({

@@ -1,0 +1,71 @@
+/**
+ * Tells whether the exchanges of the built-in rumor overlap. Cyclon counts its overlaps itself, but
+ * rumor has no observer that could report them.
+ *
+ * @module
+ */
+import { FaultInjector } from "../../lib/faults/fault_injector.ts";
+import type { FaultPlan, RuleKind } from "../../lib/faults/plan.ts";
+import { formatDuration } from "../../lib/format.ts";
+import type { WordStream } from "../../lib/gossip/deliveries.ts";
+import { type Latency, regionOf } from "../../lib/gossip/network.ts";
+import { robotName } from "../../lib/ids.ts";
+import { randomBelow, seededRandom } from "../../lib/random.ts";
+import type { ProtocolChoice } from "./choice.ts";
+
+/**
+ * Each late reply adds a push, and the residue is e to the power of minus the pushes per robot. A
+ * smaller fraction of late replies therefore lowers it by less than 3%.
+ */
+const LATE_FRACTION_MIN = 0.03;
+
+/** This many round trips give the fraction of late ones to within about one percentage point. */
+const SAMPLE_COUNT = 2000;
+
+/** The rules that delay a message regardless of the other traffic. */
+const DELAY_KINDS: readonly RuleKind[] = ["delay", "reorder", "exponential-delay", "pareto-delay"];
+
+/**
+ * Warns if rumor's robots push a word again before the reply to their last push has arrived. It
+ * samples round trips between random robots, under the delays that apply when the first word appears.
+ */
+export function describeOverlap(
+  run: {
+    readonly protocol: ProtocolChoice;
+    readonly robots: number;
+    readonly gossipMs: number;
+    readonly stream?: WordStream | undefined;
+  },
+  plan: FaultPlan,
+  latency: Latency = { minMs: 0, maxMs: 0 },
+): string | undefined {
+  const { protocol, robots, gossipMs, stream } = run;
+  if (protocol.name !== "rumor" || protocol.sha256 !== undefined || robots < 2) return undefined;
+  // The seed is fixed, so that all runs of an experiment share one warning.
+  const random = seededRandom("round trips");
+  const rules = plan.rules.filter(({ kind }) => DELAY_KINDS.includes(kind));
+  const injector = new FaultInjector({ rules }, "round trips");
+
+  function oneWayMs(from: number, to: number, linkDraw: number): number {
+    const startMs = stream?.warmUpMs ?? 0;
+    const outcome = injector.decide(robotName(from), robotName(to), startMs, new Uint8Array());
+    const delayMs = outcome.kind === "deliver" ? outcome.copies[0]!.delayMs : 0;
+    if ("minMs" in latency)
+      return delayMs + latency.minMs + linkDraw * (latency.maxMs - latency.minMs);
+    const {
+      rowsMs,
+      regions: { length },
+    } = latency;
+    return delayMs + rowsMs[regionOf(from, robots, length)]![regionOf(to, robots, length)]!;
+  }
+
+  let lateCount = 0;
+  for (let sample = 0; sample < SAMPLE_COUNT; sample++) {
+    const from = randomBelow(random, robots);
+    const to = (from + 1 + randomBelow(random, robots - 1)) % robots;
+    const linkDraw = random();
+    if (oneWayMs(from, to, linkDraw) + oneWayMs(to, from, linkDraw) >= gossipMs) lateCount += 1;
+  }
+  if (lateCount < LATE_FRACTION_MIN * SAMPLE_COUNT) return undefined;
+  return `exchanges overlap, because about ${Math.round((100 * lateCount) / SAMPLE_COUNT)}% of the round trips take ${formatDuration(gossipMs)} or longer, so rumor sends more and misses fewer robots than in its paper's model; raise --gossip-interval above the round trip`;
+}
