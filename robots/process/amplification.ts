@@ -40,7 +40,7 @@ export class Amplification {
     if (this.#added <= EXTRA_MESSAGES_MAX + peers * (secret.wordCount + robots * rounds)) return;
     const detail = hasWords(this.#config) ? " without new words" : "";
     throw new ProtocolError(
-      `message storm: it sent over ${formatThousands(this.#added)} messages between two ticks, in response to messages${detail}`,
+      `message storm: it sent over ${formatThousands(this.#added)} messages between two ticks, in response to messages${detail}; the limit is ${formatThousands(EXTRA_MESSAGES_MAX)} plus one to each peer for each word and robot, so relay each piece of news only once`,
     );
   }
 }

@@ -299,7 +299,7 @@ function steadyMessagesOf({ group, run: { config } }: GroupContext): number {
   return HELD_MESSAGES_PER_ROBOT * groupSize(group) * (1 + maxMs / HELD_MS);
 }
 
-/** Returns how many messages a protocol may send at once: each word twice over each link. */
+/** Returns how many messages a protocol may send at once: two over each link for each word and robot. */
 function burstMessagesOf({ runner, graph, group, run: { config } }: GroupContext): number {
   if (runner === undefined) return 0;
   const limits = config.protocol.isOverlay ? undefined : graph;
@@ -307,5 +307,5 @@ function burstMessagesOf({ runner, graph, group, run: { config } }: GroupContext
     (sum, robot) => sum + (limits?.degree(numberOf(robot) - 1) ?? config.robots),
     0,
   );
-  return Math.min(2 * links * config.secret.wordCount, BURST_MESSAGES_MAX);
+  return Math.min(2 * links * (config.secret.wordCount + config.robots), BURST_MESSAGES_MAX);
 }

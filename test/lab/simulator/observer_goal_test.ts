@@ -39,6 +39,22 @@ function run(protocol: string, settings: SettingValues = {}, options: SimulateOp
   return { scenario: series.base, protocolModule, outcome, ending, ...observation! };
 }
 
+describe("a robot that broadcasts verdicts", () => {
+  const broadcast = (count: number) =>
+    `onTick() { if (robot.id <= 2 && state++ === 0) for (let id = 0; id < ${count}; id++) for (const peer of robot.neighbors) robot.send(peer, "fail", { data: id }); }`;
+
+  test("causes no storm if there is one for each robot", () => {
+    const { outcome } = run(fileWith("{}", broadcast(230)), { robots: 230, synchronous: true });
+    expect(outcome.result!.messages.sent).toBe(2 * 230 * 229);
+  });
+
+  test("is told the limit and the remedy if it never stops", () => {
+    expect(() => run(fileWith("{}", broadcast(Infinity)))).toThrow(
+      /more than 1,198 messages, the limit of 1,000 \+ 2 × 9 peers × \(1 word \+ 10 robots\); .* several ticks/,
+    );
+  });
+});
+
 describe("an observer", () => {
   test("may return a boolean, which counts as 0 or 1", () => {
     const { curve } = run(fileWith("{ isLate: round > 3 }"));
