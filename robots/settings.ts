@@ -6,7 +6,7 @@
  * @module
  */
 import { DELAY_MS_MAX, DUPLICATE_COPIES_MAX } from "../lib/faults/rule_fields.ts";
-import { DAY_MS, durationArgument, quote } from "../lib/format.ts";
+import { DAY_MS, durationArgument, parseDuration, quote } from "../lib/format.ts";
 import { TOPOLOGY_NAMES } from "../lib/gossip/topology.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import { VIRTUAL_MS_MAX } from "../lib/simulation/scenario.ts";
@@ -52,6 +52,8 @@ export type Setting = {
   readonly conflicts?: readonly string[];
   /** Whether a list in `experiment` may contain `none`, because no other value turns it off. */
   readonly acceptsNone?: boolean;
+  /** Whether a duration may also be a range, whose value is a text such as `5s..6s`. */
+  readonly acceptsRange?: boolean;
   /**
    * The part of a run that is built from this setting and others. Without it, the setting is
    * **plain**: its value reaches `RunConfig` and `RobotScenario` unchanged, under its own name.
@@ -348,8 +350,10 @@ export const SETTINGS = {
   crashAtMs: {
     flag: "--crash-at",
     group: "More faults",
-    description: "time at which the robots of --crash fail",
+    description:
+      "time at which the robots of --crash fail, or a range such as 5s..6s from which each seed draws it",
     type: "duration",
+    acceptsRange: true,
     range: [0, DELAY_MS_MAX],
     default: 0,
     partOf: "faults",
@@ -419,7 +423,9 @@ type PlainName<Mode> = Exclude<
 
 type ValueOf<Name extends SettingName> = {
   integer: number;
-  duration: number;
+  duration: Name extends NamesWith<{ acceptsRange: true }>
+    ? number | `${string}..${string}`
+    : number;
   fraction: number;
   switch: boolean;
   choice: (typeof SETTINGS)[Name] extends { names: readonly (infer Choice)[] } ? Choice : never;
@@ -475,7 +481,12 @@ export function requirementOf(
       const [min, max] = setting.range;
       const isMet = (value: unknown): boolean =>
         Number.isInteger(value) && isBetween(value, min, max);
-      return [`an integer from ${min} to ${max}`, isMet];
+      const text = `an integer from ${min} to ${max}`;
+      if (!setting.acceptsRange) return [text, isMet];
+      return [
+        `${text}, or an ascending range within these limits, such as "5s..6s"`,
+        (value) => durationBoundsMs(value)?.every(isMet) ?? false,
+      ];
     }
     case "fraction":
       return ["a number from 0 to 1", (value) => isBetween(value, 0, 1)];
@@ -526,7 +537,21 @@ export function settingColumn({ flag, type }: Setting): string {
 export function formatSetting(name: SettingName, value: SettingValues[SettingName]): string {
   if (value === undefined) return "none";
   if (SETTINGS[name].type === "bandwidth") return bandwidthArgument(Number(value));
-  return SETTINGS[name].type === "duration" ? durationArgument(Number(value)) : String(value);
+  const isDuration = SETTINGS[name].type === "duration" && typeof value === "number";
+  return isDuration ? durationArgument(value) : String(value);
+}
+
+/** Returns the value of a setting that accepts a range: a number if both bounds are equal. */
+export function durationOrRange(minMs: number, maxMs: number): number | `${string}..${string}` {
+  return minMs === maxMs ? minMs : `${durationArgument(minMs)}..${durationArgument(maxMs)}`;
+}
+
+/** Reverses {@linkcode durationOrRange}. Returns `undefined` for a malformed or descending range. */
+export function durationBoundsMs(value: unknown): [minMs: number, maxMs: number] | undefined {
+  if (typeof value === "number") return [value, value];
+  if (typeof value !== "string" || value.includes("...")) return undefined;
+  const [minMs = NaN, maxMs = NaN, ...rest] = value.split("..").map((part) => parseDuration(part));
+  return rest.length === 0 && minMs <= maxMs ? [minMs, maxMs] : undefined;
 }
 
 /** Converts settings to the words of a command line, such as `["--delay", "5ms"]`. */

@@ -4,8 +4,9 @@
  *
  * @module
  */
-import type { Command, Option } from "commander";
+import { type Command, InvalidArgumentError, type Option } from "commander";
 import {
+  durationOrRange,
   formatSetting,
   listSettings,
   type NamedSetting,
@@ -42,7 +43,8 @@ export function faultOptions(): Option[] {
 
 export function settingOption(setting: NamedSetting): Option {
   const { name, flag, type, description, conflicts = [], default: value = false } = setting;
-  const option = new RenamedOption(flag + PLACEHOLDERS[type], name, description)
+  const placeholder = setting.acceptsRange ? " <duration|range>" : PLACEHOLDERS[type];
+  const option = new RenamedOption(flag + placeholder, name, description)
     .default(
       undefined,
       setting.defaultText ?? (value === false ? undefined : formatSetting(name, value)),
@@ -51,9 +53,23 @@ export function settingOption(setting: NamedSetting): Option {
   // `checkSettings` would refuse the same values, but only commander knows whether to name a flag or
   // a variable in the error.
   if (type === "integer") option.argParser(integerInRange(...setting.range));
-  if (type === "duration") option.argParser(duration(...setting.range));
+  if (type === "duration") {
+    const parse = duration(...setting.range);
+    option.argParser<unknown>(setting.acceptsRange ? (text) => parseRange(text, parse) : parse);
+  }
   if (type === "fraction") option.argParser(rate);
   if (type === "bandwidth") option.argParser(bandwidth);
   if (type === "choice") option.choices(setting.names);
   return option;
+}
+
+/** Parses a duration such as `5s`, or a range such as `5s..6s`. */
+function parseRange(text: string, parseBound: (text: string) => number): number | string {
+  const bounds = text.split("..");
+  // In `1s...5s`, the third dot would pass for the decimal point of half a second.
+  if (bounds.length > 2 || bounds.includes("") || text.includes("..."))
+    throw new InvalidArgumentError("Expected a duration such as 5s, or a range such as 5s..6s.");
+  const [minMs, maxMs = minMs] = bounds.map((bound) => parseBound(bound)) as [number, number?];
+  if (minMs > maxMs) throw new InvalidArgumentError("A range starts with the earlier time.");
+  return durationOrRange(minMs, maxMs);
 }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { drawCrashTimes } from "../../lib/faults/permanent_crashes.ts";
 import { allFaultsDueMs } from "../../lib/faults/plan_duration.ts";
 import { callWithTimeout, compileProtocol } from "../../robots/protocols/compile.ts";
 import { ObserverRunner } from "../../robots/protocols/observer.ts";
@@ -22,7 +23,7 @@ const CALL_MS_PER_ROBOT = 0.5;
 function serve({ config, source, plan }: ObserverSettings): void {
   const { protocol: choice, robots, gossipMs } = config;
   const module = source && compileProtocol(source);
-  const lastFaultMs = allFaultsDueMs(plan, config.killEveryMs);
+  const lastFaultMs = allFaultsDueMs(drawCrashTimes(plan, config.seed), config.killEveryMs);
   const runner = new ObserverRunner({ choice, module, robots, gossipMs, lastFaultMs });
   const crashes = new RunCrashes(config);
   const timeoutMs = Math.ceil(Math.max(CALL_MS_MAX, robots * CALL_MS_PER_ROBOT));

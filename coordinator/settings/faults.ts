@@ -9,6 +9,7 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import { checkPlan, type PlanParser } from "../nemesis/change_faults.ts";
 import { readText } from "../../lib/platform/read_input.ts";
 import {
+  durationBoundsMs,
   settingOf,
   SETTINGS,
   type SettingValues,
@@ -47,12 +48,12 @@ export function rulesOf(settings: RuleSettings, reorderMs = REORDER_DELAY_MS): R
     duplicateCount = SETTINGS.duplicateCount.default,
     delayMs = 0,
     crash,
-    crashAtMs: afterMs,
+    crashAtMs,
   } = settings;
   if (settings.duplicateCount !== undefined && settings.duplicate === undefined) {
     throw new UserError("cannot use --duplicate-count without --duplicate <fraction>", 2);
   }
-  if (afterMs !== undefined && crash === undefined)
+  if (crashAtMs !== undefined && crash === undefined)
     throw new UserError("cannot use --crash-at without --crash <fraction>", 2);
   // `--duplicate-count` includes the original message, so subtract one to get the number of extra
   // copies.
@@ -61,7 +62,16 @@ export function rulesOf(settings: RuleSettings, reorderMs = REORDER_DELAY_MS): R
   if (settings.corrupt) rules.push({ kind: "corrupt", rate: settings.corrupt });
   if (settings.truncate) rules.push({ kind: "truncate", rate: settings.truncate });
   if (settings.saturate) rules.push({ kind: "saturate", rate: settings.saturate });
-  if (crash) rules.push({ kind: "crash-stop", ...(afterMs && { afterMs }), rate: crash });
+  if (crash) {
+    const [afterMs, latestMs] = durationBoundsMs(crashAtMs ?? 0)!;
+    const jitterMs = latestMs - afterMs;
+    rules.push({
+      kind: "crash-stop",
+      ...(afterMs && { afterMs }),
+      rate: crash,
+      ...(jitterMs && { jitterMs }),
+    });
+  }
   return rules;
 }
 

@@ -126,7 +126,9 @@ export function toSettingValue(name: SettingName, value: unknown): unknown {
     throw new InvalidTypeError(
       `protocol must be a name, a path or a file URL, because each robot loads the file for itself; instead of importing it, pass new URL("./my_protocol.ts", import.meta.url)`,
     );
-  return checkValue(name, given, [VALUE_TYPES[setting.type], ...requirementOf(setting)]);
+  const isRange = setting.acceptsRange && typeof given === "string";
+  const type = isRange ? "string" : VALUE_TYPES[setting.type];
+  return checkValue(name, given, [type, ...requirementOf(setting)]);
 }
 
 /** Converts a URL to a path, and returns anything else. @throws InvalidValueError unless it is a file URL. */

@@ -121,7 +121,8 @@ function formatRule(index: number, { rules }: FaultPlan): string {
   const found = rules[index];
   if (found === undefined) return `rule ${index + 1}`;
   const { afterMs: _afterMs, untilMs: _untilMs, ...untimed } = found;
-  return `rule ${index + 1}, ${describeRule(untimed)}`;
+  const rule = untimed.kind === "crash-stop" ? { ...untimed, jitterMs: 0 } : untimed;
+  return `rule ${index + 1}, ${describeRule(rule)}`;
 }
 
 function formatIndexes(words: readonly number[]): string {

@@ -278,7 +278,8 @@ export class SecretGoal implements RunGoal {
 
   get #lastChangeMs(): number {
     const { rules } = this.#options.scenario.plan;
-    return Math.max(0, ...rules.map(({ afterMs = 0, untilMs }) => untilMs ?? afterMs));
+    const timesMs = rules.map(({ afterMs = 0, untilMs }) => untilMs ?? afterMs);
+    return Math.max(this.#crashes.lastMs, ...timesMs);
   }
 
   get #hasBrokenPromise(): boolean {

@@ -45,7 +45,10 @@ function links({ from, to }: Links): string {
   return `${from ? ` from ${list(from)}` : ""}${to ? ` to ${list(to)}` : ""}`;
 }
 
-function window({ afterMs = 0, untilMs }: Rule): string {
+function window(rule: Rule): string {
+  const { afterMs = 0, untilMs } = rule;
+  if (rule.kind === "crash-stop" && rule.jitterMs)
+    return `, at a random time from ${duration(afterMs)} to ${duration(afterMs + rule.jitterMs)}`;
   if (untilMs !== undefined) return `, between ${duration(afterMs)} and ${duration(untilMs)}`;
   return afterMs > 0 ? `, after ${duration(afterMs)}` : "";
 }

@@ -9,7 +9,8 @@ import type { Graph } from "../gossip/topology.ts";
 import { robotName } from "../ids.ts";
 import { seededRandom, shuffle } from "../random.ts";
 import { namedSources, rangeName, RobotRanges } from "../robot_list.ts";
-import type { FaultPlan } from "./plan.ts";
+import { ruleKeys } from "./draws.ts";
+import type { FaultPlan, Rule } from "./plan.ts";
 import { robotRulesOf } from "./robot_rules.ts";
 
 /** The robots that one rule kills. */
@@ -58,7 +59,7 @@ export class PermanentCrashes {
   ) {
     // Rules that name robots choose first, so that the others find their full number among the rest.
     const rules = robotRulesOf(
-      plan,
+      drawCrashTimes(plan, run.seed),
       new RobotRanges([rangeName(1, run.robots)]),
       "crash-stop",
     ).sort(
@@ -135,6 +136,17 @@ export class PermanentCrashes {
     }
     return count > 1 ? { count, labels } : undefined;
   }
+}
+
+/** Returns the plan of one run, in which each `crash-stop` rule has a fixed time instead of a range. */
+export function drawCrashTimes(plan: FaultPlan, seed: string): FaultPlan {
+  const rules = plan.rules.map((rule, index): Rule => {
+    if (rule.kind !== "crash-stop" || !rule.jitterMs) return rule;
+    const { afterMs = 0, jitterMs, ...rest } = rule;
+    const random = seededRandom(`${plan.seed ?? seed}:crash-time:${ruleKeys(plan.rules)[index]}`);
+    return { ...rest, afterMs: afterMs + Math.floor(random() * jitterMs) };
+  });
+  return { ...plan, rules };
 }
 
 /**

@@ -20,10 +20,17 @@ export function planDuration({ rules }: FaultPlan): PlanDuration {
   };
 }
 
+/** Returns the time by which a rule has begun, whatever the seed. */
+export function latestStartMs(rule: Rule): number {
+  return (rule.afterMs ?? 0) + (rule.kind === "crash-stop" ? (rule.jitterMs ?? 0) : 0);
+}
+
 /** Returns the time by which all rules have begun and all late robots have started, or 0. */
 export function lastFaultStartMs({ rules }: FaultPlan): number {
-  const startsMs = rules.map((rule) => (rule.kind === "late-start" ? rule.delayMs : rule.afterMs));
-  return Math.max(0, ...startsMs.map((startMs) => startMs ?? 0));
+  const startsMs = rules.map((rule) =>
+    rule.kind === "late-start" ? rule.delayMs : latestStartMs(rule),
+  );
+  return Math.max(0, ...startsMs);
 }
 
 /**

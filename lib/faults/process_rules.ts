@@ -61,10 +61,11 @@ export const PROCESS_RULES = {
 
   /**
    * Kills robots for good at `afterMs`, so `untilMs` is not allowed. `rate` is the fraction of the
-   * listed robots that the seed chooses, by default all. See `permanent_crashes.ts`.
+   * listed robots that the seed chooses, by default all. With `jitterMs`, the seed also draws one
+   * moment for all of them, up to that much later. See `permanent_crashes.ts`.
    */
   "crash-stop": define({
-    fields: { ...victims, rate: optional(rate) },
+    fields: { ...victims, rate: optional(rate), jitterMs: optional(delayMs) },
     describe: (rule) =>
       `kill ${(rule.rate ?? 1) === 1 ? targets(rule) : fraction(rule.rate!, rule.robots ? list(rule.robots) : "robots")} for good`,
     example: { rate: 0.3, afterMs: 200 },

@@ -154,7 +154,7 @@ test("names, placeholders and environment variables follow the conventions", () 
 test("a duration needs a unit, except in Maelstrom's options", () => {
   for (const { path, option, flag } of options) {
     const where = `${path} ${flag}`;
-    const isDuration = placeholderOf(option) === "<duration>";
+    const isDuration = ["<duration>", "<duration|range>"].includes(placeholderOf(option) ?? "");
     expect(
       /-(interval|period|every|at)$|warm-up|cool-down|(timeout|deadline|delay|wait|duration)$/.test(
         flag,

@@ -55,6 +55,17 @@ describe("permanent crashes", () => {
     },
   );
 
+  test("in a range happen at one moment for each seed, which the run waits for", () => {
+    const timesMs = Array.from({ length: 20 }, (_, seed) => {
+      const { steps, crashed } = record({ crash: 0.3, crashAtMs: "2s..4s", seed: `${seed}` });
+      expect(crashed).toEqual(record({ crash: 0.3, seed: `${seed}` }).crashed);
+      const own = new Set(stepsOf({ steps }, "crash-stopped").map(({ atMs }) => atMs));
+      expect(own.size).toBe(1);
+      return [...own][0]!;
+    });
+    expect(new Set(timesMs.map((timeMs) => Math.floor(timeMs / 1000)))).toEqual(new Set([2, 3]));
+  });
+
   test("depend on the seed, grow with the fraction, and spare named sources", () => {
     const { crashed } = record({ crash: 0.3 });
     expect(record({ crash: 0.3, seed: "2" }).crashed).not.toEqual(crashed);
@@ -212,6 +223,10 @@ test.for([1, 2, 5])("--sources %i starts that many robots with a single word", (
 test.for<[SettingValues, string]>([
   [{ crash: 0.96 }, "cannot use --crash 0.96: no robot would survive"],
   [{ crashAtMs: 5 }, "cannot use --crash-at without --crash"],
+  ...(["2s..1s", "1s..", "1..2", "1s..2s..3s", "0...5s", "0..1.5ms", "1s..24h"] as const).map(
+    (crashAtMs): [SettingValues, string] => [{ crash: 0.1, crashAtMs }, "or an ascending range"],
+  ),
+  [{ crash: 0.1, crashAtMs: "5s..11s", protocol: "cyclon" }, "the run ends at 10 s"],
   [{ crash: 0.8, sources: "r1-r3" }, "one of the sources r1-r3 would have to crash"],
   [{ crash: 0.8, sources: "3" }, "--sources must not exceed the number of survivors"],
   [{ crash: 0.8, copies: 3 }, "--copies must not exceed the number of survivors"],

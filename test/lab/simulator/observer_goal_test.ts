@@ -16,6 +16,7 @@ import { Draft } from "../../../robots/engine/message.ts";
 import { compileProtocol } from "../../../robots/protocols/compile.ts";
 import { secretCodec } from "../../../robots/secret/codec.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
+import { experiment } from "../../cli/experiment/support.ts";
 import { driveSync } from "../../support/drive_sync.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
@@ -38,6 +39,49 @@ function run(protocol: string, settings: SettingValues = {}, options: SimulateOp
   const { ending, observation } = outcome.result!;
   return { scenario: series.base, protocolModule, outcome, ending, ...observation! };
 }
+
+describe("a range for the time of a crash", () => {
+  // All robots check on each other at the same time, once per second. The observer ends at the first
+  // check after the crash, which is half a second away from a random moment, on average.
+  const IN_STEP = `export default { parameters: { rounds: 40 },
+    start(robot) {
+      let checkedS = 0;
+      return { onTick() { checkedS = Math.floor(robot.nowMs / 1000); }, report: () => checkedS };
+    },
+    observe(count) {
+      let crashMs;
+      return (reports, round, timeMs) => {
+        if (reports.size < count) crashMs ??= timeMs;
+        const done = 1000 * Math.min(...reports.values()) >= crashMs;
+        return { done, wait_ms: done ? timeMs - crashMs : undefined };
+      };
+    } };`;
+
+  test("gives an interval around the true mean, which fixed times miss if robots act in step", async () => {
+    const cwd = tempDirectory();
+    writeFileSync(join(cwd, "step.js"), IN_STEP);
+    const { summary, rows } = await experiment(
+      "--protocol step.js --robots 4 --crash 0.25 --crash-at 1100ms,1800ms,1s..2s --seeds 40 --jobs 1",
+      cwd,
+    );
+    const [early, late, drawn] = summary.combinations.map(({ estimates }) => estimates["wait_ms"]!);
+    // The last robot checks within a round of the full second, and the crash is seen as late.
+    const trueMs = 550;
+    expect(early!.mean - early!.margin!).toBeGreaterThan(trueMs);
+    expect(late!.mean + late!.margin!).toBeLessThan(trueMs);
+    expect(Math.abs(drawn!.mean - trueMs)).toBeLessThan(2 * drawn!.margin!);
+    expect(rows.at(-1)).toMatchObject({
+      crash_at_ms: "1s..2s",
+      command: expect.stringContaining("--crash-at 1s..2s"),
+    });
+  });
+
+  test("lets the observer end the run before the end of the range", () => {
+    const file = `${fileWith("{ done: reports.size < count }")}:rounds=100`;
+    const { curve, notes } = run(file, { crash: 0.1, crashAtMs: "1s..9s" });
+    expect([curve.filter(({ robotsUp }) => robotsUp < 10).length, notes]).toEqual([1, []]);
+  });
+});
 
 describe("a robot that broadcasts verdicts", () => {
   const broadcast = (count: number) =>
