@@ -1,5 +1,5 @@
 /**
- * Compares the built-in SWIM, simulated with its defaults, with real Serf agents on loopback. Each
+ * Compares the built-in SWIM, simulated with Serf's settings, with real Serf agents on loopback. Each
  * agent's log tells when it suspects a member, and when it declares that member dead.
  *
  * @module
@@ -17,19 +17,72 @@ import { sleep } from "../lib/platform/deadline.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { hearsayJson } from "./command.ts";
 import { Network, NO_FIREWALL } from "./mesh/network.ts";
-import { type DetectionTimes, isSerfInstalled, NO_SERF, SerfCluster } from "./mesh/serf_cluster.ts";
+import {
+  type DetectionTimes,
+  isSerfInstalled,
+  NO_SERF,
+  SerfCluster,
+  type SerfProfile,
+} from "./mesh/serf_cluster.ts";
 
-const FULL_PLAN = { agents: 32, kills: 30, crashSeeds: 300, lossMinutes: 6, lossSeeds: 20 };
-const QUICK_PLAN = { agents: 5, kills: 2, crashSeeds: 2, lossMinutes: 1, lossSeeds: 2 };
+/** A cluster in which one agent at a time is killed. */
+interface KillPlan {
+  readonly agents: number;
+  readonly profile: SerfProfile;
+  readonly killCount: number;
+}
 
-type Plan = typeof FULL_PLAN;
+interface Plan extends KillPlan {
+  readonly smallClusters: readonly KillPlan[];
+  readonly crashSeeds: number;
+  readonly lossMinutes: number;
+  readonly lossSeeds: number;
+}
+
+const FULL_PLAN: Plan = {
+  agents: 32,
+  profile: "lan",
+  killCount: 30,
+  smallClusters: [
+    { agents: 5, profile: "lan", killCount: 30 },
+    { agents: 8, profile: "wan", killCount: 10 },
+  ],
+  crashSeeds: 300,
+  lossMinutes: 6,
+  lossSeeds: 20,
+};
+const QUICK_PLAN: Plan = {
+  agents: 5,
+  profile: "lan",
+  killCount: 2,
+  smallClusters: [],
+  crashSeeds: 2,
+  lossMinutes: 1,
+  lossSeeds: 2,
+};
 
 const UDP_LOSS = 0.2;
 
 /** The mean of 30 kills has a standard error of about 0.2 s. Timers, not the CPU, set these times. */
 const TOLERANCE_S = 0.6;
 
-const PROBE_INTERVAL_MS = 1000;
+/** With the WAN profile, all timers are longer, and the mean of ten kills is less certain. */
+const WAN_VERDICT_TOLERANCE = 0.1;
+
+const PROBE_INTERVAL_MS: Record<SerfProfile, number> = { lan: 1000, wan: 5000 };
+
+/** The options that model each profile. The crash falls at a random point of a probe interval. */
+const PROFILE_OPTIONS: Record<SerfProfile, string> = {
+  lan: "--protocol swim --crash-at 1s..2s --gossip-interval 50ms",
+  wan: "--protocol swim:probeMs=5000:timeoutMs=3000:suspicionMult=6:spreadMs=500:fanout=4:rounds=3000 --crash-at 5s..10s",
+};
+
+/** The detection of each kill in one cluster, on a network without loss. */
+interface RecordedKills {
+  readonly agents: number;
+  readonly profile: SerfProfile;
+  readonly kills: readonly DetectionTimes[];
+}
 
 /** The contents of docs/results/serf.json. */
 export interface RecordedSerf {
@@ -39,6 +92,7 @@ export interface RecordedSerf {
   /** The fraction of UDP packets that were dropped while false suspicions were counted. */
   readonly loss: number;
   readonly falseSuspicionsPerMinute: Readonly<Record<"tcpOpen" | "tcpBlocked", readonly number[]>>;
+  readonly smallClusters: readonly RecordedKills[];
 }
 
 export const agreementWithSerf: Benchmark = {
@@ -51,70 +105,100 @@ export const agreementWithSerf: Benchmark = {
       return { rows: [{ label: "detection", ours: "", value: NaN, unit: "s", skipReason }] };
     }
     const plan = quick ? QUICK_PLAN : FULL_PLAN;
-    const { agents, crashSeeds, lossSeeds } = plan;
-    progress("simulating");
-    const shared = `--robots ${agents} --gossip-interval 50ms`;
-    const crash = await simulate(
-      `--protocol swim ${shared} --crash ${1 / agents} --crash-at 1s --seeds ${crashSeeds}`,
-    );
-    const lossyMinute = await simulate(
-      `--protocol swim:rounds=1200 ${shared} --loss ${UDP_LOSS} --seeds ${lossSeeds}`,
-    );
     progress("starting agents");
-    const [kills, tcpOpen, tcpBlocked] = await Promise.all([
+    const [{ agents, kills }, tcpOpen, tcpBlocked, smallClusters] = await Promise.all([
       measureKills(plan, progress),
       countFalseSuspicions(plan, "open"),
       countFalseSuspicions(plan, "blocked"),
+      Promise.all(plan.smallClusters.map((cluster) => measureKills(cluster, progress))),
     ]);
     const falseSuspicionsPerMinute = { tcpOpen, tcpBlocked };
-    const recorded: RecordedSerf = { agents, kills, loss: UDP_LOSS, falseSuspicionsPerMinute };
-    const size = `${agents} agents, ${kills.length} kills`;
-    const suspicionsS = kills.map(({ suspicionS }) => suspicionS);
-    const verdictsS = kills.map(({ verdictS }) => verdictS);
+    const recorded: RecordedSerf = {
+      agents,
+      kills,
+      loss: UDP_LOSS,
+      falseSuspicionsPerMinute,
+      smallClusters,
+    };
+    progress("simulating");
     return {
-      rows: [
-        compareTimes(`first suspicion, ${size}`, crash["suspicion_s"]!, suspicionsS),
-        compareTimes(`final verdict, ${size}`, crash["verdict_s"]!, verdictsS),
-        compareCounts("TCP open", lossyMinute["false_suspicions"]!, tcpOpen),
-        compareCounts("TCP blocked", lossyMinute["false_suspicions"]!, tcpBlocked),
-      ],
+      rows: await compare(recorded, plan),
       files: { "serf.json": `${JSON.stringify(recorded, null, 2)}\n` },
     };
   },
 };
 
-async function startCluster(agents: number): Promise<SerfCluster> {
-  const cluster = await SerfCluster.start(agents);
+/** Returns the options of the experiment that predicts the detection of one crash in a cluster. */
+export function crashOptions(agents: number, profile: SerfProfile): string {
+  return `${PROFILE_OPTIONS[profile]} --robots ${agents} --crash ${1 / agents}`;
+}
+
+/** Simulates each recorded setting, and returns the rows that compare the two. */
+async function compare(recorded: RecordedSerf, { crashSeeds, lossSeeds }: Plan): Promise<Row[]> {
+  const rows: Row[] = [];
+  const clusters: RecordedKills[] = [{ ...recorded, profile: "lan" }, ...recorded.smallClusters];
+  for (const { agents, profile, kills } of clusters) {
+    const crash = await simulate(`${crashOptions(agents, profile)} --seeds ${crashSeeds}`);
+    const setting = `${agents} agents, ${profile.toUpperCase()}, ${kills.length} kills`;
+    const suspicion = estimateMean(kills.map(({ suspicionS }) => suspicionS));
+    const verdict = estimateMean(kills.map(({ verdictS }) => verdictS));
+    const isLan = profile === "lan";
+    rows.push(
+      compareTimes(
+        `first suspicion, ${setting}`,
+        crash["suspicion_s"]!,
+        suspicion,
+        isLan ? TOLERANCE_S : undefined,
+      ),
+      compareTimes(
+        `final verdict, ${setting}`,
+        crash["verdict_s"]!,
+        verdict,
+        isLan ? TOLERANCE_S : WAN_VERDICT_TOLERANCE * verdict.mean,
+      ),
+    );
+  }
+  const lossyMinute = await simulate(
+    `--protocol swim:rounds=1200 --robots ${recorded.agents} --gossip-interval 50ms --loss ${recorded.loss} --seeds ${lossSeeds}`,
+  );
+  const { tcpOpen, tcpBlocked } = recorded.falseSuspicionsPerMinute;
+  return [
+    ...rows,
+    compareCounts("TCP open", lossyMinute["false_suspicions"]!, tcpOpen),
+    compareCounts("TCP blocked", lossyMinute["false_suspicions"]!, tcpBlocked),
+  ];
+}
+
+async function startCluster({ agents, profile }: KillPlan): Promise<SerfCluster> {
+  const cluster = await SerfCluster.start(agents, profile);
   // Each agent shuffles its probe order after its first pass through the members.
-  await sleep(agents * PROBE_INTERVAL_MS);
+  await sleep(agents * PROBE_INTERVAL_MS[profile]);
   return cluster;
 }
 
 async function measureKills(
-  { agents, kills }: Plan,
+  plan: KillPlan,
   progress: BenchContext["progress"],
-): Promise<DetectionTimes[]> {
-  const cluster = await startCluster(agents);
-  const times: DetectionTimes[] = [];
-  while (times.length < kills) {
-    progress(`kill ${times.length + 1} of ${kills}`);
-    await sleep(PROBE_INTERVAL_MS * Math.random());
-    times.push(await cluster.crashAndRestart());
+): Promise<RecordedKills> {
+  const { agents, profile, killCount } = plan;
+  const cluster = await startCluster(plan);
+  const kills: DetectionTimes[] = [];
+  while (kills.length < killCount) {
+    progress(`kill ${kills.length + 1} of ${killCount} among ${agents} agents`);
+    await sleep(PROBE_INTERVAL_MS[profile] * Math.random());
+    kills.push(await cluster.crashAndRestart());
   }
   cluster.stop();
-  return times;
+  return { agents, profile, kills };
 }
 
 /** Returns one count per minute. No agent is killed, so every suspicion is false. */
-async function countFalseSuspicions(
-  { agents, lossMinutes }: Plan,
-  tcp: "open" | "blocked",
-): Promise<number[]> {
-  const cluster = await startCluster(agents);
+async function countFalseSuspicions(plan: Plan, tcp: "open" | "blocked"): Promise<number[]> {
+  const cluster = await startCluster(plan);
   cluster.network.drop("udp", UDP_LOSS);
   if (tcp === "blocked") cluster.network.drop("tcp", 1);
   const counts: number[] = [];
-  while (counts.length < lossMinutes) counts.push(await cluster.countSuspicions(60_000));
+  while (counts.length < plan.lossMinutes) counts.push(await cluster.countSuspicions(60_000));
   cluster.stop();
   return counts;
 }
@@ -141,14 +225,20 @@ function compareCounts(label: string, predicted: MeanEstimate, counts: readonly 
   };
 }
 
-function compareTimes(label: string, predicted: MeanEstimate, timesS: readonly number[]): Row {
-  const real = estimateMean(timesS);
-  const tolerance = TOLERANCE_S / real.mean;
-  return {
+/** The row has a target only if there is a tolerance. */
+function compareTimes(
+  label: string,
+  predicted: MeanEstimate,
+  real: Omit<MeanEstimate, "sample">,
+  toleranceS: number | undefined,
+): Row {
+  const row = {
     label,
     ours: `${formatEstimate(predicted)} s`,
     baseline: `${formatEstimate(real)} s Serf`,
     value: predicted.mean / real.mean,
-    target: predicted.mean < real.mean ? atLeast(1 - tolerance) : atMost(1 + tolerance),
   };
+  if (toleranceS === undefined) return row;
+  const tolerance = toleranceS / real.mean;
+  return { ...row, target: row.value < 1 ? atLeast(1 - tolerance) : atMost(1 + tolerance) };
 }

@@ -1,5 +1,5 @@
 /**
- * A cluster of Serf agents with the default LAN profile and no encryption. Membership is read from
+ * A cluster of Serf agents without encryption. Membership is read from
  * the agents' logs, because RPC calls would count as traffic.
  *
  * @module
@@ -16,7 +16,10 @@ import { Network } from "./network.ts";
 const TIMEOUT_MS = 120_000;
 
 /** Ten gossip intervals, after which the agents have stopped repeating an update. */
-const DRAIN_MS = 2000;
+const DRAIN_MS: Record<SerfProfile, number> = { lan: 2000, wan: 5000 };
+
+/** The value of Serf's option `-profile`, which selects its timers. */
+export type SerfProfile = "lan" | "wan";
 
 export const NO_SERF = "serf is not installed (apt-get install serf)";
 
@@ -32,15 +35,17 @@ export function isSerfInstalled(): boolean {
 
 export class SerfCluster {
   readonly network: Network;
+  readonly #profile: SerfProfile;
   readonly #agents: Agent[] = [];
   #spawnCount = 0;
 
-  private constructor(network: Network) {
+  private constructor(network: Network, profile: SerfProfile) {
     this.network = network;
+    this.#profile = profile;
   }
 
-  static async start(size: number): Promise<SerfCluster> {
-    const cluster = new SerfCluster(await Network.open());
+  static async start(size: number, profile: SerfProfile = "lan"): Promise<SerfCluster> {
+    const cluster = new SerfCluster(await Network.open(), profile);
     await cluster.grow(size);
     return cluster;
   }
@@ -74,9 +79,9 @@ export class SerfCluster {
       (agent) => agent.suspicions.find(({ id }) => id === victim.id)?.atMs ?? [],
     );
     if (timesMs.length === 0) throw new Error(`no Serf agent logged a suspicion of ${victim.id}`);
-    await sleep(DRAIN_MS);
+    await sleep(DRAIN_MS[this.#profile]);
     await this.#join(victim.id, victim.address);
-    await sleep(DRAIN_MS);
+    await sleep(DRAIN_MS[this.#profile]);
     return { suspicionS: Math.round(Math.min(...timesMs) - startMs) / 1000, verdictS };
   }
 
@@ -95,7 +100,7 @@ export class SerfCluster {
   async #join(id: string, address: string): Promise<void> {
     // Joining through every agent avoids a wait for the next full sync if a rumor is missed.
     const seeds = this.#agents.map((agent) => agent.address);
-    this.#agents.push(new Agent(id, address, seeds, this.network));
+    this.#agents.push(new Agent(id, address, seeds, this.network, this.#profile));
     await this.#until(`${id} to join`, (members) => members.has(id));
   }
 
@@ -122,10 +127,21 @@ class Agent {
   readonly #members = new Set<string>();
   readonly #events = new EventEmitter();
 
-  constructor(id: string, address: string, seeds: readonly string[], network: Network) {
+  constructor(
+    id: string,
+    address: string,
+    seeds: readonly string[],
+    network: Network,
+    profile: SerfProfile,
+  ) {
     this.id = id;
     this.address = address;
-    const options = [`-node=${id}`, `-bind=${address}`, "-rpc-addr=127.0.0.1:0"];
+    const options = [
+      `-node=${id}`,
+      `-bind=${address}`,
+      `-profile=${profile}`,
+      "-rpc-addr=127.0.0.1:0",
+    ];
     const joins = seeds.map((seed) => `-join=${seed}`);
     const [command, ...args] = [...network.launcher, "serf", "agent", ...options, ...joins];
     this.#process = track(spawn(command!, args, { stdio: ["ignore", "pipe", "inherit"] }));

@@ -1,15 +1,16 @@
 /**
  * SWIM failure detection with suspicion (Das, Gupta and Motivala 2002, "SWIM: Scalable
- * Weakly-consistent Infection-style Process Group Membership Protocol", sections 3, 4.1 and 4.2).
+ * Weakly-consistent Infection-style Process Group Membership Protocol", sections 3 and 4).
  *
- * In every period, a robot pings a random neighbor. Without an answer, it asks helpers to ping that
- * neighbor too. If that also fails, it gossips a suspicion. A suspect that hears of this refutes it
- * by raising its incarnation number. Otherwise, the suspicion times out and becomes the verdict that
- * the suspect is dead. The timeout shrinks when other robots confirm the suspicion (Dadgar, Phillips
- * and Currey 2018, "Lifeguard: Local Health Awareness for More Accurate Failure Detection").
+ * In every period, a robot pings its next neighbor, in a round-robin order that it draws again for
+ * each pass. Without an answer, it asks helpers to ping that neighbor too. If that also fails, it
+ * gossips a suspicion. A suspect that hears of this refutes it by raising its incarnation number.
+ * Otherwise, the suspicion times out and becomes the verdict that the suspect is dead. The timeout
+ * shrinks when other robots confirm the suspicion (Dadgar, Phillips and Currey 2018, "Lifeguard:
+ * Local Health Awareness for More Accurate Failure Detection").
  *
  * The defaults are Serf's LAN settings. Unlike Serf, this file does not retry a ping over TCP,
- * exchange whole membership tables, probe in round-robin order, or slow down an unhealthy robot.
+ * exchange whole membership tables, or slow down an unhealthy robot.
  * Nobody joins or leaves on purpose.
  *
  * The observer returns these numbers, and ends the run when `detected` reaches 1. Times count from
@@ -107,6 +108,7 @@ const swim: Protocol<SwimParameters, Data, Report> = {
 
   start(robot, parameters) {
     const members = createMembership(robot, parameters);
+    const nextTarget = roundRobin(robot, (id) => members.get(id).status !== DEAD);
     const isProbeDue = every(robot, parameters.probeMs);
     const isSpreadDue = every(robot, parameters.spreadMs);
     const isReconnectDue = every(robot, parameters.reconnectMs);
@@ -121,7 +123,7 @@ const swim: Protocol<SwimParameters, Data, Report> = {
     }
 
     function startProbe(): void {
-      const [target] = members.sample(1, ({ status }) => status !== DEAD);
+      const target = nextTarget();
       if (target === undefined) return;
       pending = { origin: robot.id, target, sentMs: robot.nowMs };
       hasAskedHelpers = false;
@@ -301,6 +303,50 @@ function createMembership(robot: ProtocolRobot<Data>, parameters: SwimParameters
       expired: [...expired],
     }),
   };
+}
+
+/**
+ * Returns a function that visits each accepted neighbor once per pass, or returns `undefined` if
+ * there is none. A shuffled list would take memory for each pair of robots. Instead, a pass starts
+ * at a random neighbor and advances by a random stride, which is coprime to the number of neighbors.
+ */
+function roundRobin(robot: ProtocolRobot<Data>, accepts: (id: number) => boolean) {
+  const randomBelow = (limit: number) => Math.floor(robot.random() * limit);
+  let count = 0;
+  let index = 0;
+  let stride = 1;
+  let remaining = 0;
+
+  function startPass(): void {
+    count = remaining = robot.neighbors.length;
+    index = randomBelow(count);
+    do stride = 1 + randomBelow(count);
+    while (greatestCommonDivisor(stride, count) > 1);
+  }
+
+  function continuePass(): number | undefined {
+    while (remaining > 0) {
+      remaining -= 1;
+      index = (index + stride) % count;
+      const id = robot.neighbors[index]!;
+      if (accepts(id)) return id;
+    }
+    return undefined;
+  }
+
+  // The robots model a cluster that has been running, so each starts at a random point of a pass.
+  startPass();
+  remaining = randomBelow(count);
+  return (): number | undefined => {
+    const id = continuePass();
+    if (id !== undefined) return id;
+    startPass();
+    return continuePass();
+  };
+}
+
+function greatestCommonDivisor(a: number, b: number): number {
+  return b === 0 ? a : greatestCommonDivisor(b, a % b);
 }
 
 /** Returns a function that is true once per period, starting at a random point of the first. */

@@ -277,7 +277,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
         fails, and most of the rest is a configured timeout of \`suspicionMult\` × log₁₀ 32 seconds, in which the suspect can refute the suspicion.`,
       options: [
         "--protocol swim:suspicionMult=2,3,4:rounds=3000 --robots 32",
-        "--crash 0.03125 --crash-at 1s --gossip-interval 50ms --seeds 300",
+        "--crash 0.03125 --crash-at 1s..2s --gossip-interval 50ms --seeds 300",
         "--measure verdict_s",
       ],
       headline: { label: "seconds for 32 nodes", levels: { suspicionMult: "4" } },

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 
-import type { RecordedSerf } from "../../../bench/agreement_serf.ts";
+import { crashOptions, type RecordedSerf } from "../../../bench/agreement_serf.ts";
 import type { GossipResult } from "../../../lib/gossip/result.ts";
 import { mean } from "../../../tools/statistics.ts";
 import { experiment } from "../../cli/experiment/support.ts";
@@ -56,15 +56,46 @@ test("predicts the recorded times of Serf within 0.6 s, and the first suspicion 
   const suspicionS = mean(SERF.kills.map((kill) => kill.suspicionS));
   const verdictS = mean(SERF.kills.map((kill) => kill.verdictS));
   const { summary } = await experiment(
-    `--protocol swim --robots 32 --crash 0.03 --crash-at 1s --seeds ${runs(60, 3000)}`,
+    `--protocol swim --robots 32 --crash 0.03 --crash-at 1s..2s --seeds ${runs(60, 3000)}`,
   );
   const { suspicion_s: suspicion, verdict_s: verdict } = summary.combinations[0]!.estimates;
   expect(Math.abs(suspicion!.mean - suspicionS)).toBeLessThan(0.6);
   expect(Math.abs(verdict!.mean - verdictS)).toBeLessThan(0.6);
-  // Each of 31 robots probes the victim with probability 1/31 per period, at a random phase. The
-  // probe fails a period later, and is observed after another half of an interval, on average.
-  const waitS = ((31 / 32) * (1 - (30 / 31) ** 32)) / (1 - (30 / 31) ** 31);
-  expect(Math.abs(suspicion!.mean - (waitS + 1.05))).toBeLessThan(2 * suspicion!.margin!);
+  // Each of 31 robots probes the victim at a uniformly random time within the next 31 periods. The
+  // first of them does so after 31/32 of a period, on average, and its probe fails a period later.
+  expect(Math.abs(suspicion!.mean - (31 / 32 + 1))).toBeLessThan(2 * suspicion!.margin!);
+});
+
+test.for(SERF.smallClusters)(
+  "predicts the recorded verdict of $agents Serf agents with the profile $profile",
+  async ({ agents, profile, kills }) => {
+    const { summary } = await experiment(
+      `${crashOptions(agents, profile)} --seeds ${runs(100, 1000)}`,
+    );
+    const { suspicion_s: suspicion, verdict_s: verdict } = summary.combinations[0]!.estimates;
+    const verdictS = mean(kills.map((kill) => kill.verdictS));
+    expect(Math.abs(verdict!.mean - verdictS)).toBeLessThan(
+      profile === "lan" ? 0.6 : 0.1 * verdictS,
+    );
+    // This part depends on how soon other robots confirm the suspicion, and so on the probe order.
+    const confirmationS = verdictS - mean(kills.map((kill) => kill.suspicionS));
+    expect(Math.abs((verdict!.mean - suspicion!.mean) / confirmationS - 1)).toBeLessThan(0.05);
+  },
+);
+
+test.for([7, 10])("probes each neighbor once per pass among %i robots", async (robots) => {
+  const { steps } = await trace(`--robots ${robots}`);
+  const pings = steps.filter(({ kind, name }) => kind === "sent" && name === "ping");
+  for (const own of Map.groupBy(pings, ({ robot }) => robot).values()) {
+    const targets = own.map(({ probe }) => probe!.target);
+    const passAt = (start: number) => targets.slice(start, start + robots - 1);
+    // The first pass is already under way at time zero.
+    const hasPassesFrom = (start: number) =>
+      [0, 1, 2, 3].every(
+        (pass) => new Set(passAt(start + pass * (robots - 1))).size === robots - 1,
+      );
+    expect([...passAt(0).keys()].some(hasPassesFrom)).toBe(true);
+  }
 });
 
 test("predicts the recorded false suspicions of Serf without TCP within 20%", async () => {
