@@ -83,10 +83,12 @@ describe("a range for the time of a crash", () => {
   });
 });
 
-describe("a robot that broadcasts verdicts", () => {
-  const broadcast = (count: number) =>
-    `onTick() { if (robot.id <= 2 && state++ === 0) for (let id = 0; id < ${count}; id++) for (const peer of robot.neighbors) robot.send(peer, "fail", { data: id }); }`;
+/** Returns a handler with which r1 and r2 each broadcast `count` verdicts in their first round. */
+function broadcast(count: number): string {
+  return `onTick() { if (robot.id <= 2 && state++ === 0) for (let id = 0; id < ${count}; id++) for (const peer of robot.neighbors) robot.send(peer, "fail", { data: id }); }`;
+}
 
+describe("a robot that broadcasts verdicts", () => {
   test("causes no storm if there is one for each robot", () => {
     const { outcome } = run(fileWith("{}", broadcast(230)), { robots: 230, synchronous: true });
     expect(outcome.result!.messages.sent).toBe(2 * 230 * 229);
