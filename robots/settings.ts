@@ -20,7 +20,7 @@ import {
 } from "./protocols/choice.ts";
 import { ROBOTS_PER_PROCESS_MAX } from "../lib/robot_list.ts";
 import { CHUNK_BYTES_MAX, WORDS_MAX } from "./secret/split.ts";
-import { BANDWIDTH_RANGE, bandwidthArgument } from "../lib/gossip/network.ts";
+import { BANDWIDTH_RANGE, bandwidthArgument, DEFAULT_LATENCY, latencyArgument, SYNCHRONOUS_LATENCY } from "../lib/gossip/network.ts";
 
 /** Maximum number of robots. Memory usually runs out first. */
 export const ROBOTS_MAX = 10_000_000;
@@ -291,9 +291,9 @@ export const SETTINGS = {
     flag: "--latency",
     group: "Network",
     description:
-      "one-way latency: a value such as 50ms, a range such as 20ms..80ms, or a CSV matrix between regions",
+      "one-way latency: a value such as 50ms, a range such as 20ms..80ms from which each link gets a fixed value, or a CSV matrix between regions",
     type: "latency",
-    defaultText: "1ms..10ms",
+    defaultText: latencyArgument(DEFAULT_LATENCY),
     real: { defaultText: "none added" },
     partOf: "network",
   },
@@ -370,7 +370,7 @@ export const SETTINGS = {
     flag: "--synchronous",
     group: "Virtual time",
     description:
-      "let all robots tick at the same moment, as in the round model; the default latency is then 1ms",
+      `let all robots tick at the same moment, as in the round model; the default latency is then ${latencyArgument(SYNCHRONOUS_LATENCY)}`,
     type: "switch",
     default: false,
     only: "simulated",

@@ -33,7 +33,7 @@ export interface LabSettings extends Omit<
   readonly protocol?: string | URL | undefined;
   /** A generated graph, such as `tree:children=3`, or the file of an edge list. */
   readonly topology?: string | URL | undefined;
-  /** A value such as `50ms`, a range such as `20ms..80ms`, or the file of a matrix. */
+  /** A value such as `50ms`, a range such as `20ms..80ms` for the links, or the file of a matrix. */
   readonly latency?: string | URL | undefined;
   /** A fault plan or its file. Settings such as `loss` add to it. */
   readonly faults?: FaultPlan | string | URL | undefined;

@@ -274,10 +274,10 @@ function describeSettings(batches: readonly RunBatch[]): string[] {
 
 /** States the simulator's default latency if `--latency` is not given. Real robots have no default. */
 function describeDefaultLatency(batches: readonly RunBatch[]): string[] {
-  const { base } = batches[0]!.combination.simulation.series;
-  if (base.network?.latency !== undefined) return [];
+  const { settings, simulation } = batches[0]!.combination;
+  if (settings.latency !== undefined) return [];
   const hasRealRuns = batches.some(({ mode }) => mode === "real");
-  const latency = latencyArgument(latencyOf(base));
+  const latency = latencyArgument(latencyOf(simulation.series.base));
   return [`latency ${latency}${hasRealRuns ? " (none added in real runs)" : ""}`];
 }
 

@@ -29,6 +29,7 @@ import {
   type ProtocolChoice,
   type ProtocolModule,
 } from "../../robots/protocols/choice.ts";
+import { DEFAULT_LATENCY } from "../../lib/gossip/network.ts";
 import { defaultCopies } from "../../robots/secret/distribute.ts";
 import { settingArguments, SETTINGS, type SettingValues } from "../../robots/settings.ts";
 import { shellCommand } from "../../ui/terminal/printable.ts";
@@ -91,6 +92,7 @@ export function planOf(settings: Settings, protocol = protocolOf(settings)): Pla
     words: effective("words") ?? 1,
     quietMs: effective("quietMs") ?? DEFAULT_SCENARIO.quietMs,
     protocol,
+    network: { latency: DEFAULT_LATENCY },
     ...(!isAntiEntropy(protocol) && { inboxMax: PROTOCOL_INBOX_MAX }),
     ...(topology && { topology }),
     ...(everyMs && {

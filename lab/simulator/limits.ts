@@ -4,6 +4,7 @@
  * @module
  */
 import { DELIVERY_BYTES } from "../../lib/gossip/deliveries.ts";
+import { DEFAULT_LATENCY, latencyRangeOf } from "../../lib/gossip/network.ts";
 import { inFlightBytesMax } from "./protocol_activity.ts";
 import { type RobotScenario, storedEdgesMax } from "./scenario.ts";
 import { fixedLengthMs, hasWords, isAntiEntropy } from "../../robots/protocols/choice.ts";
@@ -33,8 +34,11 @@ export function bytesNeeded(scenario: RobotScenario): number {
   // Many observed robots share one engine, and only a storm would fill the room for messages.
   if (!hasWords(scenario))
     return Math.max(robots * PROTOCOL_BYTES, inFlightBytesMax(scenario)) + graphBytes;
+  // The estimate for a robot includes anti-entropy's messages at the default latency.
+  const { latency, mbitPerSec } = scenario.network ?? {};
+  const isSlow = mbitPerSec !== undefined || latencyRangeOf(latency).maxMs > DEFAULT_LATENCY.maxMs;
   const protocolBytes = isAntiEntropy(protocol)
-    ? scenario.network
+    ? isSlow
       ? inFlightBytesMax(scenario)
       : 0
     : robots * PROTOCOL_BYTES + inFlightBytesMax(scenario);

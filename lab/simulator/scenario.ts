@@ -50,8 +50,8 @@ export interface RobotScenario extends Scenario, PlainSettings<"simulated"> {
   /** The times at which the words are published. @default all words exist at time zero */
   readonly stream?: WordStream;
   /**
-   * The network that the user has given, which is never drawn, healed or shrunk. Its latency replaces
-   * `latencyMs` and `latencyJitterMs`.
+   * The network, which is never drawn, healed or shrunk. Its latency is fixed for each link, and
+   * replaces `latencyMs` and `latencyJitterMs`, which give each message a latency of its own.
    */
   readonly network?: NetworkSettings | undefined;
   /**
@@ -87,7 +87,10 @@ export interface RobotScenario extends Scenario, PlainSettings<"simulated"> {
   readonly skippedTicks?: readonly SkippedTick[];
 }
 
-/** The default scenario of `hearsay sim`: ten robots and no faults. */
+/**
+ * The scenario from which a search for bugs starts: ten robots, several words, and messages that can
+ * overtake each other. It has no faults.
+ */
 export const DEFAULT_SCENARIO: RobotScenario = {
   system: "secret",
   ...COMMON_DEFAULTS,
@@ -108,7 +111,7 @@ export function convergenceRounds(robots: number): number {
   return 40 + 10 * Math.ceil(Math.log2(Math.max(robots, 2)));
 }
 
-/** Returns the latency that applies to a scenario's messages. */
+/** Returns the latency of a scenario's links or, if it has none, the range of its messages. */
 export function latencyOf({
   network,
   latencyMs,

@@ -10,6 +10,16 @@
  */
 import { InvalidValueError } from "../errors.ts";
 import { durationArgument, formatThousands, parseDuration, pluralize, quote } from "../format.ts";
+import { KeyedRandom } from "../random.ts";
+
+/** The latency of simulated robots without `--latency`. */
+export const DEFAULT_LATENCY: LatencyRange = { minMs: 1, maxMs: 10 };
+
+/**
+ * The default with `--synchronous`. With unequal latencies, a robot could pass on a word in the round
+ * in which it has learned it.
+ */
+export const SYNCHRONOUS_LATENCY: LatencyRange = { minMs: 1, maxMs: 1 };
 
 /** The largest one-way latency. A simulation has time for only about 70 such hops. */
 export const LATENCY_MS_MAX = 60_000;
@@ -39,7 +49,7 @@ export const SENDER_CRASHED = "the sender crashed before it had left the upload 
 /** The description of a real run without `--latency`. */
 export const NO_LATENCY = "no added latency";
 
-/** A latency that is drawn uniformly for each message. It is constant if both bounds are equal. */
+/** The bounds from which each link draws its latency once. All links are equal if the bounds are. */
 export interface LatencyRange {
   readonly minMs: number;
   readonly maxMs: number;
@@ -58,7 +68,7 @@ export type Latency = LatencyRange | LatencyMatrix;
 
 /** The values of `--latency` and `--bandwidth`. */
 export interface NetworkSettings {
-  /** @default none for real robots, and the scenario's own latency for simulated ones */
+  /** @default none for real robots; `hearsay sim` sets {@linkcode DEFAULT_LATENCY} */
   readonly latency?: Latency | undefined;
   /** The bandwidth of each robot's upload. @default unlimited */
   readonly mbitPerSec?: number | undefined;
@@ -170,23 +180,35 @@ function transmissionMs(bytes: number, mbitPerSec = Infinity): number {
   return (8 * bytes) / (1000 * mbitPerSec);
 }
 
+/** Returns the one-way latency in milliseconds between two robots, given their zero-based indexes. */
+export type LinkLatency = (from: number, to: number) => number;
+
 /**
- * Returns the latency of a message.
+ * Returns the latencies of a run's links. With a range, each pair of robots has a uniformly distributed
+ * latency, the same in both directions. It is computed from the seed and the pair, so nothing is
+ * stored, and the simulator and every real process agree on it.
  *
- * @param from Zero-based index of the sender, as `to` is of the recipient.
  * @param robots Number of robots that the run starts with.
- * @param random Returns a number from 0 to 1. It is called only for a range.
+ * @example
+ * ```ts
+ * import { linkLatency } from "./network.ts";
+ * const latencyMs = linkLatency({ minMs: 20, maxMs: 80 }, "7", 10);
+ * console.log(latencyMs(2, 5) === latencyMs(5, 2)); // true
+ * ```
  */
-export function drawLatencyMs(
-  latency: Latency,
-  from: number,
-  to: number,
-  robots: number,
-  random: () => number,
-): number {
-  if ("minMs" in latency) return latency.minMs + random() * (latency.maxMs - latency.minMs);
-  const { length } = latency.regions;
-  return latency.rowsMs[regionOf(from, robots, length)]![regionOf(to, robots, length)]!;
+export function linkLatency(latency: Latency, seed: string, robots: number): LinkLatency {
+  if ("rowsMs" in latency) {
+    const { rowsMs } = latency;
+    const { length } = latency.regions;
+    return (from, to) => rowsMs[regionOf(from, robots, length)]![regionOf(to, robots, length)]!;
+  }
+  const { minMs, maxMs } = latency;
+  if (minMs === maxMs) return () => minMs;
+  const draws = new KeyedRandom(`${seed}:links`);
+  return (from, to) => {
+    draws.select(Math.min(from, to), Math.max(from, to));
+    return minMs + draws.next() * (maxMs - minMs);
+  };
 }
 
 /** Checks whether a robot's number determines its latencies. */
@@ -322,13 +344,9 @@ export function describeNetwork(
   ];
 }
 
-/** Describes a latency: `latency 20 to 80 ms`. */
-export function describeLatency(latency: Latency, robots: number): string {
-  if ("minMs" in latency) return describeRange(latency);
-  const { length } = latency.regions;
-  const rowsMs = latency.rowsMs.slice(0, robots).map((row) => row.slice(0, robots));
-  const part = robots < length ? `the first ${robots} of ` : "";
-  return `${describeRange(latencyRangeOf({ ...latency, rowsMs }))} in ${part}${pluralize(length, "region")}`;
+/** Describes the bounds of a latency: `latency 20 to 80 ms`. */
+export function describeRange({ minMs, maxMs }: LatencyRange): string {
+  return `latency ${[...new Set([minMs, maxMs])].map((ms) => formatThousands(ms, 3)).join(" to ")} ms`;
 }
 
 /** Says how the robots exceeded their bandwidth, or returns `undefined` if they did not. */
@@ -345,8 +363,14 @@ export function describeCongestion(counts: UploadCounts | undefined): string | u
 
 const NUMBER = /^(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
 
-function describeRange({ minMs, maxMs }: LatencyRange): string {
-  return `latency ${[...new Set([minMs, maxMs])].map((ms) => formatThousands(ms, 3)).join(" to ")} ms`;
+/** Describes a latency: `latency 20 to 80 ms per link`. */
+function describeLatency(latency: Latency, robots: number): string {
+  if ("minMs" in latency)
+    return describeRange(latency) + (latency.minMs < latency.maxMs ? " per link" : "");
+  const { length } = latency.regions;
+  const rowsMs = latency.rowsMs.slice(0, robots).map((row) => row.slice(0, robots));
+  const part = robots < length ? `the first ${robots} of ` : "";
+  return `${describeRange(latencyRangeOf({ ...latency, rowsMs }))} in ${part}${pluralize(length, "region")}`;
 }
 
 /** Splits a line at the commas outside quotes. Spreadsheets and R put names in quotes. */

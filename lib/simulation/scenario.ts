@@ -19,7 +19,7 @@ export interface Scenario {
   readonly plan?: FaultPlan | undefined;
 }
 
-/** The defaults of every simulator: the first seed, and a latency of 1 to 10 ms. */
+/** The defaults of every simulator: the first seed, and the latency of messages that have jitter. */
 export const COMMON_DEFAULTS = { seed: "1", latencyMs: 1, latencyJitterMs: 9 };
 
 /**

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 import type { RunResult } from "../../coordinator/results/run_result.ts";
+import { linkLatency } from "../../lib/gossip/network.ts";
 import { experiment } from "../cli/experiment/support.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { hearsay, onSharedRedis, tempDirectory } from "../support/hearsay.ts";
@@ -41,11 +42,51 @@ test("a real stream has the network's latency, and is marked if it exceeds the b
   expect(page).toMatch(/ sim --[^<]*--latency regions.csv --bandwidth 1Mbit/);
 });
 
+test("twenty real robots in four processes have the simulator's latency on every link", async () => {
+  const cwd = tempDirectory();
+  const latencyMs = linkLatency({ minMs: 100, maxMs: 1100 }, "7", 20);
+  const indexes = Array.from({ length: 20 }, (_, index) => index);
+  // A busy machine only adds time, so the run lasts until one message on each link was punctual.
+  writeFileSync(
+    join(cwd, "ping.mjs"),
+    `const EXPECTED_MS = ${JSON.stringify(indexes.map((a) => indexes.map((b) => latencyMs(a, b))))};
+    export default {
+      parameters: { rounds: 400 },
+      start(robot) {
+        const excessMs = {};
+        return {
+          onTick() {
+            for (const peer of robot.neighbors) robot.send(peer, "ping", { data: robot.nowMs });
+          },
+          onMessage({ from, data }) {
+            const ms = robot.nowMs - data - EXPECTED_MS[from - 1][robot.id - 1];
+            excessMs[from] = Math.min(excessMs[from] ?? ms, ms);
+          },
+          report: () => Object.values(excessMs),
+        };
+      },
+      observe: () => (reports) => {
+        const all = [...reports.values()].flat();
+        const links = all.filter((ms) => Math.abs(ms) < 50).length;
+        return { links, done: links === 380 || all.some((ms) => ms <= -50) };
+      },
+    };`,
+  );
+  const settings =
+    "--protocol ping.mjs --robots 20 --seed 7 --latency 100ms..1100ms --gossip-interval 250ms --json";
+  const real = ["--robots-per-process", "5", ...onSharedRedis(freshRun(), cwd)];
+  for (const args of [["sim"], ["run", ...real]]) {
+    const { code, stdout, stderr } = await hearsay([...args, ...settings.split(" ")], { cwd });
+    expect(code, stderr).toBe(0);
+    expect((JSON.parse(stdout) as RunResult).observation!.values).toMatchObject({ links: 380 });
+  }
+});
+
 test.for<[options: string, summary: string]>([
-  ["--seed 1", "latency 1 to 10 ms, unlimited bandwidth"],
+  ["--seed 1", "latency 1 to 10 ms per link, unlimited bandwidth"],
   ["--synchronous", "latency 1 ms, unlimited bandwidth"],
   ["--swarm --bandwidth 1Gbit", "1 Gbit/s upload per robot"],
-  ["--swarm --latency 20ms..80ms", "latency 20 to 80 ms, unlimited bandwidth"],
+  ["--swarm --latency 20ms..80ms", "latency 20 to 80 ms per link, unlimited bandwidth"],
   ["--bandwidth 2kbit", "the bandwidth was exceeded"],
 ])("the summary of sim %s says %s", async ([options, summary]) => {
   const { stdout } = await hearsayInProcess(`sim --jobs 1 ${options}`.split(" "));

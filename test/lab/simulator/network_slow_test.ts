@@ -6,7 +6,7 @@ import { ROBOT_SHRINKER } from "../../../lab/replay/shrinker.ts";
 import { scenarioOf } from "../../../lab/simulator/series.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
-import { SENDER_CRASHED, UPLOAD_FULL } from "../../../lib/gossip/network.ts";
+import { linkLatency, SENDER_CRASHED, UPLOAD_FULL } from "../../../lib/gossip/network.ts";
 import { buildGraph } from "../../../lib/gossip/topology.ts";
 import { PACKAGE_ROOT } from "../../../lib/platform/paths.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
@@ -122,11 +122,31 @@ describe("a message", () => {
     );
   });
 
-  test("gets its own latency from a range, even with --synchronous", () => {
-    const run = record({ latency: "20ms..80ms", synchronous: true });
-    const travelsMs = travelsOf(run).map(({ travelMs }) => travelMs);
-    expect(Math.min(...travelsMs)).toSatisfy((ms: number) => ms >= 20 && ms < 25);
-    expect(Math.max(...travelsMs)).toSatisfy((ms: number) => ms > 75 && ms <= 80);
+  test.for<SettingValues>([{}, { synchronous: true }, { killEveryMs: 50, duplicate: 0.3 }])(
+    "takes the fixed latency of its link from a range, with %o",
+    (settings) => {
+      const travels = travelsOf(record({ latency: "20ms..80ms", words: 64, ...settings }));
+      const latencyMs = linkLatency({ minMs: 20, maxMs: 80 }, "1", 10);
+      expect(new Set(travels.map(({ travelMs }) => travelMs)).size).toBeGreaterThan(20);
+      for (const { robot, peer, travelMs } of travels)
+        expect(travelMs).toBeCloseTo(latencyMs(robot, peer), 2);
+    },
+  );
+
+  test("has the same scenario by default as with the documented --latency", () => {
+    const baseOf = (settings: SettingValues) => planSimulation(settings).series.base;
+    expect(baseOf({ loss: 0.1 })).toEqual(baseOf({ loss: 0.1, latency: "1ms..10ms" }));
+    expect(baseOf({ mbitPerSec: 1 })).toEqual(baseOf({ mbitPerSec: 1, latency: "1ms..10ms" }));
+    expect(baseOf({ synchronous: true })).toEqual(baseOf({ synchronous: true, latency: "1ms" }));
+  });
+
+  test("has jitter in a swarm, even without faults", () => {
+    const { series } = planSimulation({ robots: 2 }, { swarm: true });
+    const counts = [1, 2, 3, 4, 5].map((seed) => {
+      const run = runScenario([], { ...scenarioOf(series, seed), plan: { rules: [] } });
+      return new Set(travelsOf(run).map(({ travelMs }) => travelMs)).size;
+    });
+    expect(Math.max(...counts)).toBeGreaterThan(5);
   });
 
   const ONE_BURST = {
@@ -208,7 +228,7 @@ describe.each<SettingValues>([{ latency: "2s" }, { mbitPerSec: 0.01 }])("with %o
       const { series } = planSimulation({ ...network, protocol, robots: 6 }, { swarm: true });
       const plain = planSimulation({ ...network, protocol, robots: 6 }).series.base;
       for (const scenario of [plain, ...[1, 2, 3].map((seed) => scenarioOf(series, seed))]) {
-        expect(scenario.network).toEqual(plain.network);
+        expect(plain.network).toMatchObject(scenario.network!);
         expect(simulate(scenario).violations).toEqual([]);
       }
     },

@@ -5,7 +5,7 @@ import {
   bandwidthArgument,
   describeCongestion,
   describeNetwork,
-  drawLatencyMs,
+  linkLatency,
   latencyArgument,
   parseBandwidth,
   parseLatencyMatrix,
@@ -89,9 +89,24 @@ describe("latency", () => {
     { robots: 2, regions: "01" },
     { robots: 4, regions: "012301" },
   ])("puts $robots robots and any later ones in the regions $regions", ({ robots, regions }) => {
-    const found = Array.from(regions, (_, i) => drawLatencyMs(matrixOf(4), i, 0, robots, () => 0));
+    const found = Array.from(regions, (_, i) => linkLatency(matrixOf(4), "1", robots)(i, 0));
     expect(found.join("")).toBe(regions);
   });
+});
+
+test("a range gives each pair of robots a uniformly distributed latency that depends on the seed", () => {
+  const latenciesMs = (seed: string, isReversed = false): number[] => {
+    const latencyMs = linkLatency({ minMs: 20, maxMs: 80 }, seed, 200);
+    return Array.from({ length: 200 }, (_, a) =>
+      Array.from({ length: a }, (_, b) => (isReversed ? latencyMs(b, a) : latencyMs(a, b))),
+    ).flat();
+  };
+  const all = latenciesMs("1");
+  expect(latenciesMs("1", true)).toEqual(all);
+  expect(latenciesMs("2").filter((ms, i) => ms === all[i])).toEqual([]);
+  const bins = Map.groupBy(all, (ms) => Math.floor(ms / 10));
+  expect([...bins.keys()].sort()).toEqual([2, 3, 4, 5, 6, 7]);
+  for (const { length } of bins.values()) expect(length / all.length).toBeCloseTo(1 / 6, 1.7);
 });
 
 describe("bandwidth", () => {

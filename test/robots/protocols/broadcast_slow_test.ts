@@ -72,6 +72,14 @@ describe("Plumtree", () => {
     },
   );
 
+  test.for([undefined, "20ms..80ms"])(
+    "is as fast as flooding with one publisher, with the latency %s",
+    (latency) => {
+      const flood = run({ ...ONE_PUBLISHER, protocol: "flood", latency });
+      expect(run({ ...ONE_PUBLISHER, latency }).coverageMs).toEqual(flood.coverageMs);
+    },
+  );
+
   test("repairs its tree after crashes, and then has no need to wait", () => {
     const { delivered, named } = run({ ...ONE_PUBLISHER, crash: 0.3, crashAtMs: 7500 });
     expect(delivered).toBe(1);
