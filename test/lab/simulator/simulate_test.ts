@@ -11,7 +11,7 @@ import { simulate } from "../../../lab/simulator/simulate.ts";
 import type { SimulationStep } from "../../../lab/simulator/step.ts";
 import { swarmScenario } from "../../../lab/simulator/swarm.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
-import { RULE_KINDS } from "../../../lib/faults/plan.ts";
+import { type Rule, RULE_KINDS } from "../../../lib/faults/plan.ts";
 import { compileProtocol } from "../../../robots/protocols/compile.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { runScenario, scenarioWith, stepsOf } from "./steps.ts";
@@ -151,6 +151,17 @@ describe("simulation options", () => {
   test("robots tick simultaneously only in synchronous mode", () => {
     expect(firstTickTimes(true)).toEqual(new Set([0]));
     expect(firstTickTimes(false).size).toBe(3);
+  });
+
+  test.for<Rule>([
+    { kind: "crash", everyMs: 130, downMs: 70 },
+    { kind: "late-start", delayMs: 250, robots: ["r2"] },
+    { kind: "pause", everyMs: 130, forMs: 70 },
+    { kind: "clock-drift", rate: 1.3 },
+  ])("robots stay in synchronous rounds despite $kind", (rule) => {
+    const run = runScenario([rule], { synchronous: true });
+    const phasesMs = stepsOf(run, "ticked").map(({ atMs }) => atMs % run.scenario.gossipMs);
+    expect(new Set(phasesMs)).toEqual(new Set([0]));
   });
 });
 
