@@ -111,7 +111,8 @@ export const experimentMillion: Benchmark = {
   async run({ quick, progress }) {
     const robots = quick ? 10_000 : 1_000_000;
     progress(`${figure(robots)} robots`);
-    const bytes = await runExperiment([`--robots=${robots}`, "--topology=random-regular"]);
+    const options = [`--robots=${robots}`, "--words=64", "--topology=random-regular"];
+    const bytes = await runExperiment(options);
     const row = {
       label: `peak bytes per robot, ${figure(robots)} robots, random regular graph`,
       ours: `${formatGigabytes(bytes)} in total`,
@@ -134,7 +135,7 @@ export const experimentQueue: Benchmark = {
     try {
       const robots = quick ? 100 : 40_000;
       const runs = quick ? 4 : 60;
-      const options = [`--robots=${robots}`, `--seeds=${runs}`];
+      const options = [`--robots=${robots}`, "--words=64", `--seeds=${runs}`];
       progress(`${runs} runs of ${figure(robots)} robots`);
       const { local, queued } = await interleave(
         rounds,

@@ -20,10 +20,22 @@ import {
 } from "./protocols/choice.ts";
 import { ROBOTS_PER_PROCESS_MAX } from "../lib/robot_list.ts";
 import { CHUNK_BYTES_MAX, WORDS_MAX } from "./secret/split.ts";
-import { BANDWIDTH_RANGE, bandwidthArgument, DEFAULT_LATENCY, latencyArgument, SYNCHRONOUS_LATENCY } from "../lib/gossip/network.ts";
+import {
+  BANDWIDTH_RANGE,
+  bandwidthArgument,
+  DEFAULT_LATENCY,
+  latencyArgument,
+  SYNCHRONOUS_LATENCY,
+} from "../lib/gossip/network.ts";
 
 /** Maximum number of robots. Memory usually runs out first. */
 export const ROBOTS_MAX = 10_000_000;
+
+/**
+ * The default number of words where one is too few: a stream needs many deliveries for its percentiles,
+ * and many bugs appear only when a robot knows part of the secret.
+ */
+export const SEVERAL_WORDS = 64;
 
 export type RunMode = "real" | "simulated";
 
@@ -44,8 +56,12 @@ export type Setting = {
   readonly default?: number | string | boolean;
   /** The default as `--help` states it, if a planner computes it instead of using `default`. */
   readonly defaultText?: string;
-  /** The default of a real run, if it differs. */
-  readonly real?: { readonly default?: number | string; readonly defaultText?: string };
+  /** The group and the default of a real run, if they differ. */
+  readonly real?: {
+    readonly group?: "Secret";
+    readonly default?: number | string;
+    readonly defaultText?: string;
+  };
   /** The only mode that has the setting. */
   readonly only?: RunMode;
   /** The names of the settings that cannot be given together with this one. */
@@ -143,12 +159,13 @@ export const SETTINGS = {
   },
   words: {
     flag: "--words",
-    group: "Secret",
+    group: "Common options",
     description: "generate a secret of n words, or n chunks with --chunk-bytes",
     type: "integer",
     range: [1, WORDS_MAX],
-    default: 64,
-    real: { defaultText: "use the sample text" },
+    default: 1,
+    defaultText: `1, or ${SEVERAL_WORDS} in a stream or with --swarm`,
+    real: { group: "Secret", defaultText: `use the sample text, or ${SEVERAL_WORDS} in a stream` },
     conflicts: ["secret", "secretFile"],
     partOf: "secret",
   },
@@ -169,7 +186,7 @@ export const SETTINGS = {
     range: [1, ROBOTS_MAX],
     default: 2,
     defaultText:
-      "1 in a stream; otherwise 2, or 1 with fewer than three robots or one source, and more if --sources needs them",
+      "1 for a single word or a stream; otherwise 2, or 1 with fewer than three robots or one source; more if --sources needs them",
   },
   sources: {
     flag: "--sources",
@@ -369,8 +386,7 @@ export const SETTINGS = {
   synchronous: {
     flag: "--synchronous",
     group: "Virtual time",
-    description:
-      `let all robots tick at the same moment, as in the round model; the default latency is then ${latencyArgument(SYNCHRONOUS_LATENCY)}`,
+    description: `let all robots tick at the same moment, as in the round model; the default latency is then ${latencyArgument(SYNCHRONOUS_LATENCY)}`,
     type: "switch",
     default: false,
     only: "simulated",

@@ -24,11 +24,11 @@ import {
 import {
   isAntiEntropy,
   lastObservedRound,
-  needsStream,
   PROTOCOL_INBOX_MAX,
   PROTOCOL_NAMES,
   type ProtocolChoice,
   roundsOption,
+  whyStreamIsNeeded,
 } from "../../robots/protocols/choice.ts";
 import { loadProtocol } from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
@@ -46,6 +46,7 @@ import { defaultCopies } from "../../robots/secret/distribute.ts";
 import {
   checkSettings,
   SETTINGS,
+  SEVERAL_WORDS,
   type SettingName,
   type SettingValues,
   type RunMode,
@@ -77,16 +78,26 @@ export type ResolvedSettings = Pick<
   | "faults"
 > & { readonly wordCount: number };
 
+/** The defaults that depend on the caller. */
+interface CallerDefaults {
+  /** The number of robots if neither `robots` nor an edge list gives one. */
+  readonly defaultRobots?: number | undefined;
+  /** The number of words in a simulation that has a winner, unless a secret is given. */
+  readonly defaultWords?: number | undefined;
+}
+
 /**
  * Resolves the settings that a user has given.
  *
- * @param defaultRobots The number of robots if neither `robots` nor an edge list gives one.
  * @throws UserError (exit code 2) if a setting is invalid, or a file is unusable.
  */
 export function resolveSettings(
   given: SettingValues,
   mode: RunMode,
-  defaultRobots: number = SETTINGS.robots.default,
+  {
+    defaultRobots = SETTINGS.robots.default,
+    defaultWords = SETTINGS.words.default,
+  }: CallerDefaults = {},
 ): ResolvedSettings {
   checkSettings(given, mode);
   const { protocol = SETTINGS.protocol.default, topology = SETTINGS.topology.default } = given;
@@ -101,17 +112,19 @@ export function resolveSettings(
   } = given;
   const faults = plannedFaults(given);
   const stream = streamOf(given);
-  if (!stream && needsStream(gossip.protocol))
+  const need = whyStreamIsNeeded(gossip.protocol);
+  if (!stream && need)
     throw new UserError(
-      `cannot use ${subject} without --publish-every: it never stops sending, so only a stream of words can end the run; try npx hearsay ${mode === "real" ? "run" : "sim"} --protocol ${protocol} --publish-every 100ms`,
+      `cannot use ${subject} without --publish-every: ${need}; try npx hearsay ${mode === "real" ? "run" : "sim"} --protocol ${protocol} --publish-every 100ms`,
       2,
     );
   const { isObserved } = gossip.protocol;
   if (isObserved) checkObservedRun(given, mode, gossip.protocol, faults);
   else if (stream) checkStream(given, mode, { ...gossip, stream, faults });
-  // A run without a winner never has the sample text.
-  const { words = isObserved ? 1 : stream && SETTINGS.words.default } = given;
-  const input = secretOf({ ...given, words }, mode);
+  // Only a real run that has a winner uses the sample text.
+  const hasText = hasOwnSecret(given) || (mode === "real" && !isObserved && !stream);
+  const usualWords = isObserved ? 1 : stream ? SEVERAL_WORDS : defaultWords;
+  const input = secretOf({ ...given, words: given.words ?? (hasText ? undefined : usualWords) });
   const wordCount = splitSecret(input).length;
   const copies = copiesOf(given, graph.robots, wordCount, faults);
   return {
@@ -179,7 +192,7 @@ function checkStream(
     !protocol.promisesConvergence && findGivenFlag(given, ["deadlineMs"]),
     `the protocol ${protocol.name} promises no convergence`,
   );
-  const { words = SETTINGS.words.default, faultMs = 0 } = given;
+  const { words = SEVERAL_WORDS, faultMs = 0 } = given;
   const endMs = streamEndMs(stream, words);
   const length = `the run ends at ${formatDuration(endMs)}`;
   refuseInStream(
@@ -260,7 +273,8 @@ function copiesOf(given: SettingValues, robots: number, words: number, plan: Fau
   const isStream = given.publishEveryMs !== undefined;
   // In a stream, a second publisher would lower the latency, so a source may stay without a word.
   const copiesMin = isStream ? 1 : Math.ceil((count ?? 1) / words);
-  const usualCopies = isStream ? 1 : defaultCopies(survivors);
+  // A single word starts on one robot, as a rumor does in the textbooks.
+  const usualCopies = isStream || words === 1 ? 1 : defaultCopies(survivors);
   const { copies = Math.max(Math.min(usualCopies, count ?? survivors), copiesMin) } = given;
   const pool = survivors < robots ? "survivors" : "robots";
   checkAtMost("sources", count ?? 0, pool, survivors);
@@ -303,14 +317,9 @@ export function countSources(sources: string, robots: number): number {
  *
  * @throws UserError (exit code 2) if the secret is unreadable, empty or too large.
  */
-function secretOf(given: SettingValues, mode: RunMode): Pick<RunOptions, "secret" | "chunkBytes"> {
-  const {
-    secret: text = DEFAULT_SECRET,
-    secretFile,
-    words = SETTINGS.words.default,
-    chunkBytes,
-  } = given;
-  if (given.words !== undefined || (mode === "simulated" && !hasOwnSecret(given))) {
+function secretOf(given: SettingValues): Pick<RunOptions, "secret" | "chunkBytes"> {
+  const { secret: text = DEFAULT_SECRET, secretFile, words, chunkBytes } = given;
+  if (words !== undefined) {
     if (chunkBytes !== undefined) checkSecretSize(words * chunkBytes);
     return { secret: Buffer.concat(generateWords(words, chunkBytes)), chunkBytes };
   }

@@ -54,7 +54,7 @@ export interface ProtocolCheckOptions extends LabSettings, LabOptions {
 export interface ProtocolCheckSummary {
   /** Number of seeds. */
   readonly runs: number;
-  /** Hash of all traces, which `hearsay sim` prints for the same options. */
+  /** Hash of all traces, which `hearsay sim` prints for the same options and number of words. */
   readonly traceHash: string;
   /** Number of times that faults fired in all seeds, by kind of rule. */
   readonly faultsFired: Readonly<Record<string, number>>;
@@ -117,7 +117,7 @@ const RULES: Record<string, OptionRule> = {
 
 /**
  * Simulates a protocol once per seed with all invariants checked, and shrinks the first failure. By
- * default, it runs 100 seeds, each with its own random faults.
+ * default, it runs 100 seeds, each with its own random faults, and the secret has 64 words.
  *
  * @experimental
  * @throws ProtocolCheckError unless every seed ran and passed, and the result is conclusive.
@@ -137,7 +137,7 @@ export async function checkProtocol(options: ProtocolCheckOptions): Promise<Prot
     );
   options.signal?.throwIfAborted();
   try {
-    const plan = planSimulation(Object.fromEntries(settings), { swarm });
+    const plan = planSimulation(Object.fromEntries(settings), { swarm, isSearch: true });
     return await checkPlannedRuns(plan, { ...options, swarm });
   } catch (error) {
     throw toOptionError(error);

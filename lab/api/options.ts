@@ -22,8 +22,9 @@ import {
 import { JOBS_MAX } from "../sweep/sweep.ts";
 
 /**
- * The settings of `hearsay sim`, with the same defaults. Durations are in milliseconds, and a file
- * is a `file:` URL or a path from the working directory. docs/lab/testing.md gives the flag of each.
+ * The settings of `hearsay sim`, with the same defaults, except that a check has several words.
+ * Durations are in milliseconds, and a file is a `file:` URL or a path from the working directory.
+ * docs/lab/testing.md gives the flag of each.
  */
 export interface LabSettings extends Omit<
   SettingValues,

@@ -84,9 +84,12 @@ export function planExperiment(given: SettingLists, options: ExperimentOptions):
     if (names.get(axis.name)!.length > 1 || TOTAL_NAMES.includes(axis.name))
       axis.name = axis.column;
   const robots = sizeOfEdgeLists(given);
+  // A single word has one copy by default, so the copies would otherwise vary with the words.
+  const hasOneCopy = given.words?.includes(1) && given.words.length > 1 && !given.sources;
+  const shared = { ...(robots && { robots }), ...(hasOneCopy && { copies: 1 }) };
   const choices: SettingValues[] = product(
     lists.map(({ name, values }) => values.map((value) => [name, value] as const)),
-  ).map((entries) => ({ ...(robots && { robots }), ...Object.fromEntries(entries) }));
+  ).map((entries) => ({ ...shared, ...Object.fromEntries(entries) }));
   const comparesFaults = choices.some(hasFaults);
   const levelsOf = (settings: SettingValues): Combination["levels"] =>
     Object.fromEntries(axes.map((axis) => [axis.name, axis.levelOf(settings)]));
@@ -102,7 +105,10 @@ export function planExperiment(given: SettingLists, options: ExperimentOptions):
       robots: base.robots,
       protocol: SETTINGS.protocol.default,
       topology: SETTINGS.topology.default,
-      ...(hasWords(base) && { words: base.words, copies: base.copies }),
+      ...((hasWords(base) || given.words || given.sources) && {
+        words: base.words,
+        copies: base.copies,
+      }),
       ...Object.fromEntries(axes.map((axis) => [axis.column, axis.levelOf(settings)])),
       ...Object.fromEntries(
         listed.map((list) => [settingColumn(list), cellOf(list, settings[list.name])]),

@@ -22,7 +22,7 @@ export interface Prediction {
 
 /** Says for which options {@linkcode predict} returns something. */
 export const THEORY_SCOPE =
-  "A theoretical curve is drawn only for --words 1 and at least 100 robots on the complete graph, without --bandwidth. Anti-entropy also needs --synchronous, a constant latency below a third of the interval, full coverage and no faults but loss. Rumor mongering has a curve for its residue if there are no faults.";
+  "A theoretical curve is drawn only for one word and at least 100 robots on the complete graph, without --bandwidth. Anti-entropy also needs --synchronous, a constant latency below a third of the interval, full coverage and no faults but loss. Rumor mongering has a curve for its residue if there are no faults.";
 
 /** The models replace random counts with their expectations, which is inaccurate for fewer robots. */
 const ROBOTS_MIN = 100;

@@ -117,7 +117,7 @@ export function planOf(settings: Settings, protocol = protocolOf(settings)): Pla
   const scenario = {
     ...base,
     // The commands refuse --copies for a built-in protocol with an observer.
-    copies: protocol.isObserved ? defaultCopies(survivors) : 1,
+    copies: protocol.isObserved && base.words > 1 ? defaultCopies(survivors) : 1,
     plan: { rules },
     // Only a promise has a deadline, and faults would prevent that from applying.
     ...((rules.length > 0 || (hasWinner(base) && !protocol.promisesConvergence)) && {

@@ -8,7 +8,12 @@ import type { WordStream } from "../../lib/gossip/deliveries.ts";
 import type { TopologyChoice } from "../../lib/gossip/topology.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { COMMON_DEFAULTS, type Scenario } from "../../lib/simulation/scenario.ts";
-import { plainSettings, SETTINGS, type PlainSettings } from "../../robots/settings.ts";
+import {
+  plainSettings,
+  SETTINGS,
+  SEVERAL_WORDS,
+  type PlainSettings,
+} from "../../robots/settings.ts";
 import type { Latency, NetworkSettings } from "../../lib/gossip/network.ts";
 
 /** A gossip tick that is skipped because it is not needed to reproduce a failure. */
@@ -95,7 +100,7 @@ export const DEFAULT_SCENARIO: RobotScenario = {
   system: "secret",
   ...COMMON_DEFAULTS,
   ...plainSettings({}, "simulated"),
-  words: SETTINGS.words.default,
+  words: SEVERAL_WORDS,
   protocol: DEFAULT_PROTOCOL,
   plan: { rules: [] },
   faultsMs: 0,

@@ -10,6 +10,7 @@ import { variableOf } from "../../cli/variables.ts";
 import { conflictingSettings } from "../../coordinator/lifecycle/attach.ts";
 import { createRunConfig, splitSecret } from "../../coordinator/lifecycle/shares.ts";
 import { planRun } from "../../coordinator/settings/plan.ts";
+import { resolveSettings } from "../../coordinator/settings/resolve.ts";
 import { planExperiment } from "../../lab/experiment/plan.ts";
 import { realSettings } from "../../lab/experiment/combination.ts";
 import { planSimulation } from "../../lab/sweep/plan.ts";
@@ -310,6 +311,38 @@ test("a planner refuses the other mode's settings, and takes undefined for the d
   expect(() => planRun({ synchronous: true }, LAUNCH)).toThrow("a real run has no setting");
   expect(() => planSimulation({ ticks: "timer" })).toThrow("a simulated run has no setting");
   expect(planSimulation({ robots: undefined }).series).toEqual(planSimulation({}).series);
+});
+
+test.for<[SettingValues, words: number, copies: number]>([
+  [{}, 1, 1],
+  [{ chunkBytes: 1000 }, 1, 1],
+  [{ crash: 0.3, killEveryMs: 200 }, 1, 1],
+  [{ protocol: "push-sum" }, 1, 1],
+  [{ sources: "3" }, 1, 3],
+  [{ copies: 4 }, 1, 4],
+  [{ words: 8 }, 8, 2],
+  [{ secret: "one" }, 1, 1],
+  [{ publishEveryMs: 100 }, 64, 1],
+])("both modes of an experiment with %o have %i words and %i copies", ([given, words, copies]) => {
+  const { combination } = batchOf(given, "real");
+  expect(combination.simulation.series.base).toMatchObject({ words, copies });
+  const real = resolveSettings(realSettings(combination), "real");
+  expect(real).toMatchObject({ wordCount: words, copies });
+});
+
+test("a swarm has several words, and a real run has its text", () => {
+  expect(planSimulation({}, { swarm: true }).series.base).toMatchObject({ words: 64, copies: 2 });
+  expect(resolveSettings({}, "real")).toMatchObject({ wordCount: 79, copies: 2 });
+});
+
+test("an experiment that compares one word with several does not vary their copies", () => {
+  const { combinations } = planExperiment({ words: [1, 8] }, { seeds: { first: 1, last: 1 } });
+  expect(combinations.map(({ simulation }) => simulation.series.base.copies)).toEqual([1, 1]);
+});
+
+test.for(["plumtree", "gossipsub"])("%s without a stream says what it needs", (protocol) => {
+  expect(() => planSimulation({ protocol })).toThrow(`sim --protocol ${protocol} --publish-every`);
+  expect(() => planRun({ protocol }, LAUNCH)).toThrow(`run --protocol ${protocol} --publish-every`);
 });
 
 test("an experiment gives real robots the defaults of simulated ones", () => {

@@ -60,7 +60,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
         about twice as long as also asking for it (*push-pull*), because the last robots must wait to be contacted.`,
       options: [
         "--robots 100,1000,10000 --exchange push,pull,push-pull",
-        "--words 1 --copies 1 --synchronous --seeds 30",
+        "--synchronous --seeds 30",
       ],
       headline: {
         label: "push-pull rounds, 10,000 robots",
@@ -80,7 +80,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
         messages to arrive (summary, request, update), and pull only two. Textbook push sends the word in one message, so loss slows it less.`,
       options: [
         "--loss 0,0.25,0.5 --exchange push,pull,push-pull",
-        "--robots 1000 --words 1 --copies 1 --synchronous --seeds 30",
+        "--robots 1000 --synchronous --seeds 30",
       ],
       headline: { label: "rounds at 50% loss", levels: { loss: "0.5", exchange: "push-pull" } },
       source: script(
@@ -94,10 +94,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       protocol: "anti-entropy",
       answer: `A word moves at most one hop per round, so long paths dominate. Four times as many robots need four times the rounds on a
         ring, twice the rounds on a grid, and fewer than two extra rounds if any robot can contact any other.`,
-      options: [
-        "--robots 64,256,1024 --topology ring,grid,complete",
-        "--words 1 --copies 1 --synchronous --seeds 20",
-      ],
+      options: ["--robots 64,256,1024 --topology ring,grid,complete", "--synchronous --seeds 20"],
       headline: {
         label: "rounds on a ring of 1,024",
         levels: { robots: "1024", topology: "ring" },
@@ -112,8 +109,8 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
         robots: the *residue*. Increasing k by one divides the residue by about three or more, but even with k = 5, most runs miss a robot.
         The command therefore warns that they died out.`,
       options: [
-        "--protocol rumor:k=1,2,3,4,5 --robots 1000 --words 1",
-        "--copies 1 --synchronous --seeds 100 --measure residue",
+        "--protocol rumor:k=1,2,3,4,5 --robots 1000",
+        "--synchronous --seeds 100 --measure residue",
       ],
       headline: { label: "fraction missed with k = 2", levels: { k: "2" } },
       source: script(
@@ -131,7 +128,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       options: [
         "--loss 0,0.1,0.2,0.3,0.4 --fanout 2,3,4",
         "--protocol docs/examples/forward.mjs --robots 1000",
-        "--words 1 --copies 10 --measure residue",
+        "--copies 10 --measure residue",
       ],
       headline: { label: "fraction missed with fanout 3", levels: { loss: "0", fanout: "3" } },
       source: {

@@ -133,7 +133,14 @@ async function captureReportParts(report: string): Promise<void> {
   await page.fill("#word", "7");
   await page.locator("#follow").screenshot({ path: join(IMAGES, "word-path.png") });
   const large = join(directory, "large.html");
-  execFileSync(process.execPath, [HEARSAY, "sim", "--robots", "10000", "--report", large]);
+  execFileSync(process.execPath, [
+    HEARSAY,
+    "sim",
+    "--robots=10000",
+    "--words=64",
+    "--report",
+    large,
+  ]);
   await page.goto(pathToFileURL(large).href);
   await page.waitForSelector("#distribution");
   await page.click("#axis", { position: { x: 290, y: 50 } });

@@ -160,7 +160,7 @@ test("a rumor that is still active at the time limit has no total", async () => 
 
 test("a graph that crashes have disconnected is a result", async () => {
   const { code, rows, summary, table, stderr } = await displays(
-    "--protocol anti-entropy,plumtree --topology ring --robots 40 --crash 0.3 --seeds 2",
+    "--protocol anti-entropy,flood --topology ring --robots 40 --crash 0.3 --seeds 2",
   );
   for (const row of rows)
     expect(row).toMatchObject({

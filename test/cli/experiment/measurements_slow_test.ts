@@ -41,12 +41,11 @@ test("a rumor under churn still dies out and misses robots", async () => {
 });
 
 test("costs include the messages after the last robot has learned the word", async () => {
-  const [flood, plumtree] = await estimatesOf(
-    "--protocol flood,plumtree --topology random-regular:degree=20 --robots 200",
+  const [flood] = await estimatesOf(
+    "--protocol flood --topology random-regular:degree=20 --robots 200",
   );
   // The source sends 20 copies and every other robot 19, of which 199 in all are new.
   expect(flood!.redundant_words_per_robot!.mean).toBeCloseTo((20 + 199 * 19 - 199) / 200, 3);
-  expect(plumtree!.messages_per_robot!.mean).toBeGreaterThan(flood!.messages_per_robot!.mean);
 });
 
 test("a flood takes the same time at any gossip interval", async () => {

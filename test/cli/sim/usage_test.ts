@@ -11,7 +11,10 @@ describe("hearsay sim usage errors", () => {
     [["--fault-duration", "10ms"], /cannot use --fault-duration without faults/],
     [["--cool-down", "1s"], /cannot use --cool-down without --publish-every/],
     [["--publish-every", "1s", "--curve", "a.csv"], /needs a protocol with an observer/],
-    [["--protocol", "flood", "--robots", "100000"], /about 2.0 GB of memory is needed/],
+    [
+      ["--protocol", "flood", "--robots", "100000", "--words", "64"],
+      /about 2.0 GB of memory is needed/,
+    ],
     [["--topology", "ring", "--robots-per-process", "2"], /cannot use --robots-per-process/],
     [["--deadline", "1s", "--loss", "0.1"], /cannot use --deadline with faults that never end/],
     [["--duplicate-count", "3"], /without --duplicate/],
@@ -21,7 +24,7 @@ describe("hearsay sim usage errors", () => {
     [["--replay", "/nowhere"], /cannot read the replay file \/nowhere: no such file$/],
     [["--faults", "/nowhere"], /no such file$/],
     [
-      ["--robots", "1000000"],
+      ["--robots", "1000000", "--words", "64"],
       /1,000,000 robots with 64 words: about 2.2 GB of memory is needed, but only 1.0 GB is available/,
     ],
     [

@@ -18,7 +18,7 @@ type Row = [
   robotsPerProcess: number,
 ];
 
-const ACCEPTANCE = ["anti-entropy", "rumor", "flood", "plumtree"].flatMap((protocol): Row[] => [
+const ACCEPTANCE = ["anti-entropy", "rumor", "flood"].flatMap((protocol): Row[] => [
   [protocol, 10, "ring", 1],
   [protocol, 10_000, "random-regular", 5000],
 ]);

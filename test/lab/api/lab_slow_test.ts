@@ -155,6 +155,16 @@ describe("checkProtocol", () => {
     expect(Object.keys(faultsFired)).toEqual(kinds);
   });
 
+  test("has several words without a swarm too, and its command repeats them", async () => {
+    const { message } = await errorOf({
+      protocol: save(FLOOD),
+      loss: 0.9,
+      seeds: 1,
+      shrink: false,
+    });
+    expect(message).toMatch(/not shrunk: 10 robots, 64 words.*repeat: .* --words 64 /s);
+  });
+
   test("reports the missing words of a protocol that promises no convergence", async () => {
     const options = { protocol: "flood", loss: 1, seeds: 1 };
     expect(await checkProtocol(options)).toMatchObject({ runsDiedOut: 1 });

@@ -56,10 +56,8 @@ describe("lesson", () => {
     expect(rounds).toBeDefined();
   });
 
-  it("step 2 needs 9 rounds with push, 7 with pull and 5 with both", () => {
-    expect([0, 1, 2].map((variant) => play(presetOf(2), variant).rounds)).toEqual([
-      9.425, 7.35, 5.35,
-    ]);
+  it("step 2 needs 12 rounds with push, 7 with pull and 6 with both", () => {
+    expect([0, 1, 2].map((variant) => play(presetOf(2), variant).rounds)).toEqual([11.7, 7.35, 6]);
   });
 
   it("step 3 takes about twice as long as without loss", () => {
@@ -67,9 +65,9 @@ describe("lesson", () => {
     expect(play(presetOf(3)).rounds! / lossless.rounds!).toBeCloseTo(2, 0);
   });
 
-  it("step 3 suggests a loss rate that converges, in 20 rounds", () => {
+  it("step 3 suggests a loss rate that converges, in 24 rounds", () => {
     const loss = Number(/set Loss to (\d+)%/.exec(LESSON[2]!.conclusion)![1]);
-    expect(play({ ...presetOf(3), loss }).rounds).toBe(20);
+    expect(play({ ...presetOf(3), loss }).rounds).toBe(24.25);
   });
 
   it("step 4 starts with one word per robot and stalls at half until the partition heals", () => {

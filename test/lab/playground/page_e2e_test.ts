@@ -122,7 +122,7 @@ describe("playground", () => {
       "seed=7",
       "topology=line&robots=100&exchange=push",
       "topology=tree&children=3&robots=20&exchange=pull&cut=100-400&kill=r2:50-300",
-      "protocol=plumtree&protocol.graftAfterMs=200&topology=scale-free&links=3&robots=40&delayMs=0",
+      "protocol=flood&topology=scale-free&links=3&robots=40&delayMs=0",
       "robots=20&loss=90",
       "robots=300&words=2&seed=3&loss=10",
       "robots=20&words=20&exchange=pull&loss=10&cut=100-400",

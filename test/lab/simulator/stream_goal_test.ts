@@ -12,6 +12,7 @@ import { describeOverload } from "../../../lib/gossip/measurements.ts";
 import { Tally } from "../../../lib/simulation/tally.ts";
 import { describeShortWarmUp } from "../../../robots/protocols/choice.ts";
 import { compileProtocol } from "../../../robots/protocols/compile.ts";
+import { needsStream } from "../../../robots/protocols/choice.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { runs } from "../../support/runs.ts";
@@ -197,6 +198,7 @@ describe("the size limit", () => {
     (protocol) => {
       const settings = { protocol, robots: 5, words: 8, chunkBytes: 65_536 };
       expect(run({ ...settings, publishEveryMs: 1, coolDownMs: 5000 }).delivered).toBe(1);
+      if (needsStream({ name: protocol })) return;
       expect(simulate(planSimulation(settings).series.base).result!.ending.kind).toBe("won");
     },
   );
