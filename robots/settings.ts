@@ -273,7 +273,7 @@ export const SETTINGS = {
     description: "time limit of the run",
     type: "duration",
     range: [1, DAY_MS],
-    defaultText: "4,000 rounds of virtual time for ten robots with faults; 10m for a test file",
+    defaultText: "5,200 rounds of virtual time for ten robots with faults; 10m for a test file",
     real: { defaultText: "1m without progress, more for a large or slow run, 24h with --control" },
     partOf: "ending",
   },

@@ -180,7 +180,7 @@ describe("rows", () => {
 
   test("say that a run timed out, or that a fault never fired", async () => {
     const { rows } = await experiment("--loss 1,0 --kill-every none,50s --timeout 2s --seeds 1");
-    expect(rows[0]).toMatchObject({ status: "timed-out", kill_every_ms: "Inf", residue: "1" });
+    expect(rows[0]).toMatchObject({ status: "timed-out", kill_every_ms: "Inf", residue: "0.9" });
     expect(rows[3]).toMatchObject({
       status: "converged",
       note: expect.stringContaining("never fired"),

@@ -21,6 +21,7 @@ describe("hearsay sim with one seed", () => {
       seed: "7",
       robots: 5,
       words: 8,
+      network: { latency: { minMs: 1, maxMs: 10 } },
       convergenceRoundsMax: 100,
     });
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
@@ -87,7 +88,7 @@ describe("hearsay sim --seeds", () => {
     expect(results[0]).toMatchObject({
       system: "secret",
       robots: 10,
-      words: 64,
+      words: 1,
       seeds: "1..60",
       seedsDone: 60,
       complete: true,
@@ -146,7 +147,9 @@ describe("hearsay sim failures", () => {
     });
     const again = await sim(["--replay", path!], fake);
     expect(again.code).toBe(1);
-    expect(again.stdout).toMatch(/^seed 5: 3 robots, 1 word, 0 fault rules, 3 ticks skipped\n/);
+    expect(again.stdout).toMatch(
+      /^seed 5: 3 robots, 1 word, 0 fault rules, 3 ticks skipped; latency /,
+    );
     expect(again.stdout).toContain("2.000 ms  VIOLATION at r2: fake: bad\n");
     expect(again.stdout).toMatch(
       /^trace matches the recording: [0-9a-f]{16}\nviolation reproduced: fake at 2 ms, r2: bad\n$/m,
@@ -174,6 +177,7 @@ describe("hearsay sim failures", () => {
       "--seeds",
       "5",
       ...scriptFlags({ failing: [5] }),
+      "--words=64",
       "--no-shrink",
       "--out",
       "a.json",

@@ -236,7 +236,7 @@ describe("a mistake in a protocol", () => {
 
   test.for([
     [1, /storm: onMessage has sent 4,000 messages in a row/],
-    [2, /storm: 100,001 messages are in flight/],
+    [2, /storm: 100,011 messages are in flight/],
   ] as const)("is a storm if each message gets %i replies", async ([replies, problem]) => {
     writeProtocol(`robot.send(robot.neighbors[0], "ping");
       return { onMessage({ from }) { for (let i = 0; i < ${replies}; i++) robot.send(from, "ping"); } };`);

@@ -311,10 +311,10 @@ describe("playground", () => {
     await page.goto(pageUrl);
     const steps = [
       { rounds: 4, keys: 2, r1: "is up" },
-      { rounds: 10, keys: 0, r1: "is up" },
-      { rounds: 8, keys: 3, r1: "is up" },
+      { rounds: 12, keys: 0, r1: "is up" },
+      { rounds: 10, keys: 3, r1: "is up" },
       { rounds: 13, keys: 3, r1: "is up" },
-      { rounds: 18, keys: 4, r1: "is up" },
+      { rounds: 19, keys: 4, r1: "is up" },
       { rounds: 7.5, keys: 6, r1: "is quiescent" },
     ];
     let trace: string | null = "";

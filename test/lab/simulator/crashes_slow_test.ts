@@ -109,7 +109,14 @@ describe("a graph that crashes have split", () => {
   test.for(SPREADING_PROTOCOL_NAMES)(
     "ends a run of %s although some robot is always down",
     (protocol) => {
-      const run = record({ protocol, robots: 100, topology: "ring", crash: 0.3, killEveryMs: 20 });
+      const run = record({
+        protocol,
+        robots: 100,
+        words: 64,
+        topology: "ring",
+        crash: 0.3,
+        killEveryMs: 20,
+      });
       expect(run).toMatchObject({ ending: { kind: "died-out" }, violations: [] });
       expect(run.virtualMs).toBeLessThan(20_000);
     },

@@ -213,7 +213,7 @@ describe("swarm testing", () => {
 describe("the trace hash", () => {
   test("of anti-entropy on the complete graph is stable over 100 seeds", () => {
     expect(sweep({}, 100).traceHash).toBe("7fe41cc96b1e48ec");
-    expect(sweep({}, 100, true).traceHash).toBe("186e77d0d2ecaf2c");
+    expect(sweep({}, 100, true).traceHash).toBe("b34b84a7ebb9003d");
   });
 
   test("depends on a message's name and content, but not on whether it is encoded", () => {

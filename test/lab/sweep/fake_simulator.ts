@@ -57,7 +57,9 @@ export function simulate(
   if (seed === throwAt) throw new RangeError("scripted failure\nmore");
   if (seed === dieAt && threadId > 0) process.exit(7);
   const fails = failing.includes(seed) && scenario.robots >= failingRobots;
-  const hash = (hash32(JSON.stringify(scenario)) >>> 0).toString(16).padStart(8, "0");
+  // A replay file has the same fields in another order.
+  const fields = Object.entries(scenario).sort(([a], [b]) => (a < b ? -1 : 1));
+  const hash = (hash32(JSON.stringify(fields)) >>> 0).toString(16).padStart(8, "0");
   options.recorder?.({ kind: "ticked", robot: 0, atMs: 1.5 });
   if (fails) {
     options.recorder?.({ kind: "violated", robot: 1, checker: "fake", what: "bad", atMs: 2 });
