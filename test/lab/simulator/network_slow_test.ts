@@ -133,11 +133,13 @@ describe("a message", () => {
     },
   );
 
-  test("has the same scenario by default as with the documented --latency", () => {
-    const baseOf = (settings: SettingValues) => planSimulation(settings).series.base;
-    expect(baseOf({ loss: 0.1 })).toEqual(baseOf({ loss: 0.1, latency: "1ms..10ms" }));
-    expect(baseOf({ mbitPerSec: 1 })).toEqual(baseOf({ mbitPerSec: 1, latency: "1ms..10ms" }));
-    expect(baseOf({ synchronous: true })).toEqual(baseOf({ synchronous: true, latency: "1ms" }));
+  test.for<[SettingValues, string]>([
+    [{ loss: 0.1 }, "1ms..10ms"],
+    [{ mbitPerSec: 1 }, "1ms..10ms"],
+    [{ synchronous: true }, "1ms"],
+  ])("has the same scenario with %o as with --latency %s added", ([settings, latency]) => {
+    const { series } = planSimulation({ ...settings, latency });
+    expect(planSimulation(settings).series).toEqual(series);
   });
 
   test("has jitter in a swarm, even without faults", () => {

@@ -95,18 +95,16 @@ describe("latency", () => {
 });
 
 test("a range gives each pair of robots a uniformly distributed latency that depends on the seed", () => {
-  const latenciesMs = (seed: string, isReversed = false): number[] => {
-    const latencyMs = linkLatency({ minMs: 20, maxMs: 80 }, seed, 200);
-    return Array.from({ length: 200 }, (_, a) =>
-      Array.from({ length: a }, (_, b) => (isReversed ? latencyMs(b, a) : latencyMs(a, b))),
-    ).flat();
-  };
-  const all = latenciesMs("1");
-  expect(latenciesMs("1", true)).toEqual(all);
-  expect(latenciesMs("2").filter((ms, i) => ms === all[i])).toEqual([]);
-  const bins = Map.groupBy(all, (ms) => Math.floor(ms / 10));
-  expect([...bins.keys()].sort()).toEqual([2, 3, 4, 5, 6, 7]);
-  for (const { length } of bins.values()) expect(length / all.length).toBeCloseTo(1 / 6, 1.7);
+  const latencyMs = linkLatency({ minMs: 20, maxMs: 80 }, "1", 200);
+  const otherSeedMs = linkLatency({ minMs: 20, maxMs: 80 }, "2", 200);
+  const robots = Array.from({ length: 200 }, (_, index) => index);
+  const pairs = robots.flatMap((a) => robots.slice(0, a).map((b) => [a, b] as const));
+  expect(pairs.filter(([a, b]) => latencyMs(a, b) !== latencyMs(b, a))).toEqual([]);
+  expect(pairs.filter(([a, b]) => latencyMs(a, b) === otherSeedMs(a, b))).toEqual([]);
+  const bins = Map.groupBy(pairs, ([a, b]) => Math.floor(latencyMs(a, b) / 10));
+  expect(new Set(bins.keys())).toEqual(new Set([2, 3, 4, 5, 6, 7]));
+  for (const { length } of bins.values())
+    expect(Math.abs(length / pairs.length - 1 / 6)).toBeLessThan(0.01);
 });
 
 describe("bandwidth", () => {
