@@ -8,7 +8,7 @@ import { FaultInjector } from "../../lib/faults/fault_injector.ts";
 import type { FaultPlan, RuleKind } from "../../lib/faults/plan.ts";
 import { formatDuration } from "../../lib/format.ts";
 import type { WordStream } from "../../lib/gossip/deliveries.ts";
-import { type Latency, regionOf } from "../../lib/gossip/network.ts";
+import { type Latency, linkLatency } from "../../lib/gossip/network.ts";
 import { robotName } from "../../lib/ids.ts";
 import { randomBelow, seededRandom } from "../../lib/random.ts";
 import type { ProtocolChoice } from "./choice.ts";
@@ -46,25 +46,21 @@ export function describeOverlap(
   const rules = plan.rules.filter(({ kind }) => DELAY_KINDS.includes(kind));
   const injector = new FaultInjector({ rules }, "round trips");
 
-  function oneWayMs(from: number, to: number, linkDraw: number): number {
+  function delayMs(from: number, to: number): number {
     const startMs = stream?.warmUpMs ?? 0;
     const outcome = injector.decide(robotName(from), robotName(to), startMs, new Uint8Array());
-    const delayMs = outcome.kind === "deliver" ? outcome.copies[0]!.delayMs : 0;
-    if ("minMs" in latency)
-      return delayMs + latency.minMs + linkDraw * (latency.maxMs - latency.minMs);
-    const {
-      rowsMs,
-      regions: { length },
-    } = latency;
-    return delayMs + rowsMs[regionOf(from, robots, length)]![regionOf(to, robots, length)]!;
+    return outcome.kind === "deliver" ? outcome.copies[0]!.delayMs : 0;
   }
 
   let lateCount = 0;
   for (let sample = 0; sample < SAMPLE_COUNT; sample++) {
     const from = randomBelow(random, robots);
     const to = (from + 1 + randomBelow(random, robots - 1)) % robots;
-    const linkDraw = random();
-    if (oneWayMs(from, to, linkDraw) + oneWayMs(to, from, linkDraw) >= gossipMs) lateCount += 1;
+    // Each sample has a network of its own, so that the few links of a small run do not decide for all seeds.
+    const latencyMs = linkLatency(latency, String(sample), robots);
+    const roundTripMs =
+      latencyMs(from, to) + delayMs(from, to) + latencyMs(to, from) + delayMs(to, from);
+    if (roundTripMs >= gossipMs) lateCount += 1;
   }
   if (lateCount < LATE_FRACTION_MIN * SAMPLE_COUNT) return undefined;
   return `exchanges overlap, because about ${Math.round((100 * lateCount) / SAMPLE_COUNT)}% of the round trips take ${formatDuration(gossipMs)} or longer, so rumor sends more and misses fewer robots than in its paper's model; raise --gossip-interval above the round trip`;
