@@ -164,7 +164,7 @@ export const SETTINGS = {
     type: "integer",
     range: [1, WORDS_MAX],
     default: 1,
-    defaultText: `1, or ${SEVERAL_WORDS} in a stream or with --swarm`,
+    defaultText: `1, or ${SEVERAL_WORDS} in a stream or a swarm`,
     real: { group: "Secret", defaultText: `use the sample text, or ${SEVERAL_WORDS} in a stream` },
     conflicts: ["secret", "secretFile"],
     partOf: "secret",
