@@ -323,7 +323,7 @@ function announceFaults(display: RunDisplay, options: RunOptions): void {
   );
   const shortWarmUp = describeShortWarmUp(options);
   if (shortWarmUp !== undefined) display.note(`warning: ${shortWarmUp}`);
-  const overlap = describeOverlap(options, faults, options.network?.latency);
+  const overlap = describeOverlap({ ...options, plan: faults, wordBytes: options.chunkBytes });
   if (overlap !== undefined) display.note(`warning: ${overlap}`);
   // Unlike in a simulation, this is not an error, because more robots may join.
   const unknown = findUnknownRobot(robotsInPlan(faults), robots);

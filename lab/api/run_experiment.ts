@@ -49,7 +49,7 @@ export interface ExperimentRun {
   readonly status: RowStatus;
   /** The measurements by CSV column, such as `rounds` or an observer's `error`. An empty cell is absent. */
   readonly values: Readonly<Partial<Record<MeasureName, number | undefined>>>;
-  /** The values that are only bounds, because the run ended too early. The notes name the option to raise. */
+  /** The values that are not final, because the run ended too early. The notes name the option to raise. */
   readonly cutOff?: readonly MeasureName[];
   /** Number of robots that do not crash for good. Absent if the run failed. */
   readonly survivors?: number;

@@ -114,7 +114,7 @@ export interface MeanEstimate {
   readonly interval: readonly [low: number, high: number] | null;
   /**
    * Number of runs that ended before this value was final, if any did. The mean is then a lower bound,
-   * except that it is an upper bound for `residue`, and neither for an observer's number.
+   * except that it is an upper bound for `residue`, and neither for an observer's number or a stream's cost.
    */
   readonly runsCutOff?: number;
   /**
@@ -311,7 +311,7 @@ export function cutOffOf(
   name: MeasureName,
 ): "lower bound" | "upper bound" | "cut off" | undefined {
   if (!estimates[name]?.runsCutOff) return undefined;
-  if (observed?.curves[name]) return "cut off";
+  if (observed?.curves[name] || name.endsWith("_per_delivery")) return "cut off";
   return name === "residue" ? "upper bound" : "lower bound";
 }
 
@@ -326,7 +326,7 @@ export function explainCutOff(
     return "Some runs were cut off before the observer was done, so their totals are only lower bounds (≥); raise the protocol's parameter rounds.";
   const start =
     "Some runs were cut off while gossip was under way, which leaves only a lower bound (≥)";
-  if (summary.isStream) return `${start}; raise --cool-down.`;
+  if (summary.isStream) return `${start} or the cost so far; raise --cool-down.`;
   return `${start} or an upper bound (≤); raise --timeout, or --deadline if the faults end.`;
 }
 

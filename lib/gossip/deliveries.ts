@@ -40,8 +40,8 @@ export interface DeliveryMeasurements {
   /** `count` as a fraction of `expected`. */
   readonly delivered: number;
   /**
-   * Whether gossip was still under way at the end. If deliveries are missing, `delivered` is then only
-   * a lower bound, and there are no costs. Otherwise, the costs are lower bounds.
+   * Whether gossip was still under way at the end. `delivered` is then only a lower bound, and the
+   * costs are those so far.
    */
   readonly isCutOff: boolean;
   /** Number of words without any delivery, such as those whose publisher stayed down. */
@@ -79,12 +79,13 @@ export interface StreamWork {
   readonly bytes: number;
   /** The survivors' timeline, in milliseconds since time zero. */
   readonly samples: readonly TimelineSample[];
+  /** Whether gossip was still under way at the end. */
+  readonly isCutOff: boolean;
   /**
-   * The time at which gossip stopped, apart from upkeep, or `Infinity` if it was still under way at the
-   * end. A protocol that promises convergence may never stop, so its time is 0 once no delivery is left
-   * to make. The costs count until this time or the last delivery, so the cool-down does not affect them.
+   * The time of the last message apart from upkeep. The costs count until then or the last delivery, so
+   * the cool-down does not affect them. It is 0 if the protocol promises convergence, and so may never stop.
    */
-  readonly stoppedAtMs: number;
+  readonly lastGossipMs: number;
   readonly totals: Reading;
 }
 
@@ -153,10 +154,30 @@ export class DeliveryTally {
     if (latencyMs < earlierMs) this.#latenciesMs[at] = latencyMs;
   }
 
+  /**
+   * Checks whether every delivery that is possible has happened.
+   *
+   * @param components The component of each survivor, if permanent crashes have split the graph. A word
+   *   can then reach only the components that have it already.
+   */
+  isComplete(components?: { readonly labels: Int32Array }): boolean {
+    if (this.#count === this.expected) return true;
+    if (components === undefined) return false;
+    const { robots, wordCount } = this.#options;
+    return Array.from({ length: wordCount }).every((_, word) => {
+      const hasWord = new Map<number, boolean>();
+      return components.labels.every((component, robot) => {
+        const has = this.#latenciesMs[word * robots + robot] !== Infinity;
+        if (!hasWord.has(component)) hasWord.set(component, has);
+        return component < 0 || hasWord.get(component) === has;
+      });
+    });
+  }
+
   /** Computes the measurements. Times, duplicates and bytes have three decimals. */
   measure(work: StreamWork): DeliveryMeasurements {
     const { expected, count } = this;
-    const isCutOff = work.stoppedAtMs > this.#endMs;
+    const { isCutOff } = work;
     const mayDeliverMore = isCutOff && count < expected;
     // A delivery that is still to come takes longer than the cool-down, so it can move a later percentile.
     const knownMsMax = mayDeliverMore ? this.#options.stream.coolDownMs : Infinity;
@@ -168,7 +189,7 @@ export class DeliveryTally {
       const ageMs = sorted[first + rank - 1]!;
       if (rank > 0 && rank <= count && ageMs <= knownMsMax) coverageMs.push(round(ageMs));
     }
-    const costs = count === 0 || mayDeliverMore ? undefined : this.#costsOf(work);
+    const costs = count === 0 ? undefined : this.#costsOf(work);
     return {
       survivors: this.#options.crashes.survivors,
       expected,
@@ -185,12 +206,12 @@ export class DeliveryTally {
     };
   }
 
-  #costsOf({ bytes, samples, stoppedAtMs }: StreamWork): { bytes: number; duplicates: number } {
+  #costsOf({ bytes, samples, lastGossipMs }: StreamWork): { bytes: number; duplicates: number } {
     const { stream, robots } = this.#options;
     const untilMs = this.#latenciesMs.reduce((lastMs, latencyMs, at) => {
       if (latencyMs === Infinity) return lastMs;
       return Math.max(lastMs, publishAtMs(stream, Math.floor(at / robots)) + latencyMs);
-    }, stoppedAtMs);
+    }, lastGossipMs);
     const costs = { bytes, duplicates: 0 };
     for (const sample of samples) {
       if (sample.atMs - samplePeriodMs(sample.atMs) >= untilMs) costs.bytes -= sample.bytes;
@@ -234,7 +255,7 @@ export function describeCutOff({
   delivered,
 }: Pick<DeliveryMeasurements, "isCutOff" | "delivered">): string | undefined {
   if (!isCutOff) return undefined;
-  const bounds = delivered < 1 ? "delivered is a lower bound" : "the costs are lower bounds";
+  const bounds = delivered < 1 ? "delivered is a lower bound" : "the costs are not final";
   return `gossip was still under way at the end, so ${bounds}; raise --cool-down (a protocol file with onTick also needs isIdle)`;
 }
 
@@ -262,7 +283,7 @@ export function describeDeliveries(
   ];
   if (duplicates !== null && bytes !== null) {
     const cost = `${duplicates.toFixed(2)} duplicates and ${formatThousands(Math.round(bytes))} bytes per delivery`;
-    rows.push(["cost", isCutOff ? `at least ${cost}` : cost]);
+    rows.push(["cost", isCutOff ? `${cost} so far` : cost]);
   }
   const cutOff = describeCutOff(deliveries);
   return cutOff === undefined ? rows : [...rows, ["cut off", cutOff]];

@@ -176,7 +176,8 @@ export class UploadQueues<Message> {
 }
 
 /** Returns the time that an upload needs for a number of bytes, which is 0 without a limit. */
-function transmissionMs(bytes: number, mbitPerSec = Infinity): number {
+/** Returns the time that an upload takes to send this many bytes. */
+export function transmissionMs(bytes: number, mbitPerSec = Infinity): number {
   return (8 * bytes) / (1000 * mbitPerSec);
 }
 

@@ -51,3 +51,13 @@ export function recordMessageWait(
   if (atMs - run.startedAtMs >= (run.config.stream?.warmUpMs ?? Infinity))
     reporter.waits.messages.add(waitMs, count);
 }
+
+/** Records that a message of a stream is sent, due or received at the given time since time zero. */
+export function recordGossip(
+  { run, runner, reporter }: GroupContext,
+  { name }: { readonly name?: string | undefined },
+  atMs: number,
+): void {
+  if (run.config.stream && !runner?.isUpkeep(name))
+    reporter.gossipUntilMs = Math.max(reporter.gossipUntilMs, atMs);
+}

@@ -52,6 +52,7 @@ export type GossipsubParameters = typeof DEFAULTS;
 
 const gossipsub: Protocol<GossipsubParameters> = {
   promisesConvergence: false,
+  upkeep: ["subscribe", "dial", "ping", "graft", "prune"],
   parameters: DEFAULTS,
 
   validate(parameters) {

@@ -8,7 +8,7 @@ import { FaultInjector } from "../../lib/faults/fault_injector.ts";
 import type { FaultPlan, RuleKind } from "../../lib/faults/plan.ts";
 import { formatDuration } from "../../lib/format.ts";
 import type { WordStream } from "../../lib/gossip/deliveries.ts";
-import { type Latency, linkLatency } from "../../lib/gossip/network.ts";
+import { linkLatency, type NetworkSettings, transmissionMs } from "../../lib/gossip/network.ts";
 import { robotName } from "../../lib/ids.ts";
 import { randomBelow, seededRandom } from "../../lib/random.ts";
 import type { ProtocolChoice } from "./choice.ts";
@@ -29,17 +29,17 @@ const DELAY_KINDS: readonly RuleKind[] = ["delay", "reorder", "exponential-delay
  * Warns if rumor's robots push a word again before the reply to their last push has arrived. It
  * samples round trips between random robots, under the delays that apply when the first word appears.
  */
-export function describeOverlap(
-  run: {
-    readonly protocol: ProtocolChoice;
-    readonly robots: number;
-    readonly gossipMs: number;
-    readonly stream?: WordStream | undefined;
-  },
-  plan: FaultPlan,
-  latency: Latency = { minMs: 0, maxMs: 0 },
-): string | undefined {
-  const { protocol, robots, gossipMs, stream } = run;
+export function describeOverlap(run: {
+  readonly protocol: ProtocolChoice;
+  readonly robots: number;
+  readonly gossipMs: number;
+  readonly plan: FaultPlan;
+  readonly stream?: WordStream | undefined;
+  readonly network?: NetworkSettings | undefined;
+  /** The size of a word, if it is large enough to matter. */
+  readonly wordBytes?: number | undefined;
+}): string | undefined {
+  const { protocol, robots, gossipMs, plan, stream, network, wordBytes = 0 } = run;
   if (protocol.name !== "rumor" || protocol.sha256 !== undefined || robots < 2) return undefined;
   // The seed is fixed, so that all runs of an experiment share one warning.
   const random = seededRandom("round trips");
@@ -52,6 +52,8 @@ export function describeOverlap(
     return outcome.kind === "deliver" ? outcome.copies[0]!.delayMs : 0;
   }
 
+  const { latency = { minMs: 0, maxMs: 0 }, mbitPerSec } = network ?? {};
+  const uploadMs = transmissionMs(Number(protocol.parameters["fanout"]) * wordBytes, mbitPerSec);
   let lateCount = 0;
   for (let sample = 0; sample < SAMPLE_COUNT; sample++) {
     const from = randomBelow(random, robots);
@@ -60,7 +62,7 @@ export function describeOverlap(
     const latencyMs = linkLatency(latency, String(sample), robots);
     const roundTripMs =
       latencyMs(from, to) + delayMs(from, to) + latencyMs(to, from) + delayMs(to, from);
-    if (roundTripMs >= gossipMs) lateCount += 1;
+    if (uploadMs + roundTripMs >= gossipMs) lateCount += 1;
   }
   if (lateCount < LATE_FRACTION_MIN * SAMPLE_COUNT) return undefined;
   return `exchanges overlap, because about ${Math.round((100 * lateCount) / SAMPLE_COUNT)}% of the round trips take ${formatDuration(gossipMs)} or longer, so rumor sends more and misses fewer robots than in its paper's model; raise --gossip-interval above the round trip`;

@@ -201,6 +201,8 @@ const swim: Protocol<SwimParameters, Data, Report> = {
       } else if (detection.detected === 1) {
         done = true;
       } else if (round === rounds && outageMsMax < suspicionMult * probeMs) {
+        // The fraction so far would pass for a failure to detect.
+        detection.detected = undefined;
         notes.push("no robot has been down long enough for a verdict; use --crash or more rounds");
       } else if (round === rounds) {
         done = false;

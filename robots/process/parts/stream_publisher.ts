@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import {
   encodeReceipt,
   publishAtMs,
@@ -12,6 +13,7 @@ import {
 } from "../../../lib/gossip/deliveries.ts";
 import { numberOf, type RobotId } from "../../../lib/ids.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
+import { hasEndlessKills } from "../../redis/idle_waves.ts";
 import type { Word } from "../../secret/secret_replica.ts";
 import type { GroupContext } from "../context.ts";
 import type { GroupMembers } from "../group_members.ts";
@@ -36,13 +38,13 @@ export class StreamPublisher implements Part {
   #schedule: { readonly atMs: number; readonly id: RobotId }[] = [];
   /** The time since time zero at which this process began to follow the schedule. */
   #startMs = 0;
+  #hasEndlessKills = false;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(context: GroupContext, members: GroupMembers, stream: WordStream) {
     this.#context = context;
     this.#members = members;
     this.#stream = stream;
-    context.reporter.gossipUntilMs = 0;
   }
 
   initialWords(robot: RobotInstance, share: readonly Word[], publishedCount: number): Word[] {
@@ -83,11 +85,17 @@ export class StreamPublisher implements Part {
       this.#context.reporter.receipts.push(...encodeReceipt(numberOf(id) - 1, index, atMs));
   }
 
+  async poll(plan: FaultPlan): Promise<void> {
+    this.#hasEndlessKills = hasEndlessKills(this.#context.run.config, plan);
+  }
+
+  /** Tells the coordinator if gossip is still under way in this process. */
   close(): void {
     clearTimeout(this.#timer);
     const hasWordsLeft = [...this.#sources.values()].some(({ withheld }) => withheld.length > 0);
-    if (this.#members.wasIdle && !hasWordsLeft) return;
-    const { reporter } = this.#context;
+    const { reporter, runner } = this.#context;
+    const canRevive = this.#hasEndlessKills && runner?.gossipsOnRestart;
+    if (this.#members.wasIdle && !hasWordsLeft && !canRevive) return;
     reporter.gossipUntilMs = Number.MAX_VALUE;
     // A process reports its work only if it has a sample.
     reporter.timeline.at(monotonicNowMs());

@@ -97,7 +97,7 @@ export function recountStream(
   trace: string,
   settings: Readonly<Record<"robots" | "words" | "everyMs" | "warmUpMs" | "coolDownMs", number>>,
   publishers: ReadonlySet<string>,
-  gossip: Readonly<Record<"isCutOff" | "promisesConvergence", boolean>>,
+  gossip: { isCutOff: boolean; promisesConvergence: boolean; upkeep: readonly string[] },
 ): Record<string, string | number | undefined> {
   const { robots, words, everyMs, warmUpMs, coolDownMs } = settings;
   const { all, survivors, steps } = readSurvivors(trace, robots);
@@ -119,10 +119,10 @@ export function recountStream(
     (step) =>
       isMeasured(step) &&
       ["sent", "received"].includes(step.kind) &&
-      (step.update ?? step.summary ?? step.data) !== undefined,
+      !gossip.upkeep.includes(step.name!),
   );
   const stoppedAtMs = gossip.promisesConvergence ? lastDeliveryMs : lastGossip!.atMs;
-  const untilMs = gossip.isCutOff ? endMs : roundUp(stoppedAtMs);
+  const untilMs = roundUp(stoppedAtMs);
   let copies = 0;
   let sentBytes = 0;
   for (const { kind, atMs, update = [], bytes } of steps.filter(isMeasured)) {
@@ -137,15 +137,14 @@ export function recountStream(
     if (mayDeliverMore && latencyMs > coolDownMs) return coolDownMs;
     return latencyMs === Infinity ? "Inf" : round(latencyMs);
   };
-  const hasCosts = count > 0 && !mayDeliverMore;
   return {
     status: "measured",
     survivors: survivors.size,
     delivered: count / sorted.length,
     p50_latency_ms: percentile(50),
     p99_latency_ms: percentile(99),
-    duplicates_per_delivery: hasCosts ? round((copies - count) / count) : undefined,
-    bytes_per_delivery: hasCosts ? round(sentBytes / count) : undefined,
+    duplicates_per_delivery: count ? round((copies - count) / count) : undefined,
+    bytes_per_delivery: count ? round(sentBytes / count) : undefined,
   };
 }
 
@@ -176,8 +175,7 @@ interface Step {
   readonly robot: number;
   readonly knows?: readonly number[];
   readonly update?: readonly number[];
-  readonly summary?: readonly number[];
-  readonly data?: string;
+  readonly name?: string;
   readonly word?: number;
   readonly bytes?: number;
   readonly values?: Readonly<Record<string, number>>;

@@ -87,7 +87,12 @@ async function compareStreams(robots: number, options: string): Promise<string[]
       stdout,
       { ...stream, coolDownMs: Number(row["cool_down_ms"]) },
       publishers,
-      { isCutOff: row["cut_off"] !== "", promisesConvergence: row["protocol"] === "anti-entropy" },
+      {
+        isCutOff: row["cut_off"] !== "",
+        promisesConvergence: row["protocol"] === "anti-entropy",
+        upkeep:
+          row["protocol"] === "gossipsub" ? ["subscribe", "dial", "ping", "graft", "prune"] : [],
+      },
     );
     expect(measuredCells(row), row["command"]).toEqual(measuredCells(expected));
   }

@@ -122,14 +122,17 @@ test("flooding on two hosts whose clocks differ by an hour has exact counts", as
   expect(simulated).toMatchObject({ code: 0, stdout: expect.stringContaining("2.00 duplicates") });
 });
 
+const SPLIT = JSON.stringify({ rules: [{ kind: "crash-stop", robots: ["r2"] }] });
+
 test.for([
   ["a message on its way", "--protocol flood --latency 1m", true],
   ["a robot that is not idle", "--protocol rumor:k=1000 --loss 1", true],
   ["lost messages", "--protocol flood --loss 1", false],
+  ["a split graph", `--topology line --sources r1 --faults ${SPLIT}`, false],
 ] as const)(
   "a real stream that ends with %s says whether it was cut off",
   async ([, options, isCutOff]) => {
-    const flags = `${options} --robots 2 --words 1 --publish-every 1s --warm-up 0 --cool-down 2s --json`;
+    const flags = `${options} --robots 3 --words 1 --publish-every 1s --warm-up 0 --cool-down 2s --json`;
     const result = await hearsay([
       "run",
       ...onSharedRedis(freshRun(), tempDirectory()),

@@ -271,7 +271,7 @@ describe("an observed run", () => {
     const cwd = tempDirectory();
     writeFileSync(join(cwd, "mine.js"), HANGING_OBSERVER);
     const running = startHearsay(
-      "sim --protocol mine.js --seed 2 --curve a.csv --json".split(" "),
+      "sim --protocol mine.js --seed 2 --curve a.csv --report a.html --json".split(" "),
       { cwd },
     );
     await eventually(() => running.stderr().includes("hanging"));

@@ -28,11 +28,11 @@ function run(settings: SettingValues) {
   return { scenario: series.base, steps, outcome, ...outcome.result!.deliveries! };
 }
 
-function fileWith(handlers: string, promisesConvergence = false): string {
+function fileWith(handlers: string, promisesConvergence = false, upkeep = "[]"): string {
   const path = join(tempDirectory(), "mine.js");
   writeFileSync(
     path,
-    `export default { promisesConvergence: ${promisesConvergence}, start: (robot) => ({ ${handlers} }) };`,
+    `export default { promisesConvergence: ${promisesConvergence}, upkeep: ${upkeep}, start: (robot) => ({ ${handlers} }) };`,
   );
   return path;
 }
@@ -153,20 +153,49 @@ describe("a stream", () => {
 
   test("lets an idle robot send upkeep, which is neither gossip under way nor a cost", () => {
     const forward =
-      'onMessage({ from, learned: words }) { if (from === 1 && robot.id === 1) robot.send(2, "word", { words }); }';
-    const upkeep = (payload: string) =>
+      'onMessage: ({ name, words }) => name === "publish" && robot.send(2, "word", { words })';
+    const pinging = (upkeep: string, payload = "{ data: 1 }") =>
       fileWith(
-        `${forward}, isIdle: () => true, onTick() { if (robot.nowMs > 700) robot.send(robot.neighbors[0], "ping", ${payload}); }`,
+        `${forward}, isIdle: () => true, onTick: () => robot.nowMs > 700 && robot.send(robot.neighbors[0], "ping", ${payload})`,
+        false,
+        upkeep,
       );
     const settings = { sources: "r1", latency: "150ms" };
     const { bytes } = run({ ...settings, protocol: fileWith(forward) });
-    expect(run({ ...settings, protocol: upkeep("{}") })).toMatchObject({
-      delivered: 0.25,
-      isCutOff: false,
-      bytes,
-    });
-    expect(() => run({ protocol: upkeep("{ data: 1 }") })).toThrow("although isIdle");
+    const result = run({ ...settings, protocol: pinging('["ping"]') });
+    expect(result).toMatchObject({ delivered: 0.25, isCutOff: false, bytes });
+    expect(() => run({ ...settings, protocol: pinging("[]", "{}") })).toThrow("although isIdle");
+    expect(() => run({ ...settings, protocol: pinging('["word"]') })).toThrow("cannot carry words");
+    expect(() => run({ ...settings, protocol: pinging('"ping"') })).toThrow("must be a list");
   });
+
+  test("is cut off by a message that has only a name, unless that is upkeep", () => {
+    const protocol = fileWith(
+      'onMessage: ({ name }) => name === "publish" && robot.send(2, "news")',
+    );
+    const isCutOff = (latency: string) => run({ protocol, sources: "r1", latency }).isCutOff;
+    expect(["400ms", "600ms"].map(isCutOff)).toEqual([false, true]);
+  });
+
+  test("is cut off if robots keep being killed, and each restart revives the gossip", () => {
+    const protocol = fileWith(
+      'onMessage: (robot.nowMs > 0 && robot.send(robot.neighbors[0], "hello"), () => {})',
+    );
+    expect(run({ protocol, killEveryMs: 300, coolDownMs: 2000 }).isCutOff).toBe(true);
+    expect(run({ protocol, killEveryMs: 300, faultMs: 1000, coolDownMs: 2000 }).isCutOff).toBe(
+      false,
+    );
+  });
+
+  test.for(["anti-entropy", "rumor", "gossipsub"])(
+    "is not cut off once %s has reached all that a split graph allows",
+    (protocol) => {
+      const split = { robots: 12, topology: "line", crash: 0.5, words: 12, warmUpMs: 4000 };
+      const result = run({ ...split, protocol, coolDownMs: 8000 });
+      expect(result.undeliveredWords).toBeGreaterThan(0);
+      expect(result.isCutOff).toBe(false);
+    },
+  );
 
   test("is not cut off by a robot that is down, if robots keep being killed", () => {
     const faults = planOf({ kind: "crash", robots: ["r2"], everyMs: 50, downMs: 60_000 });

@@ -2,7 +2,6 @@
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 
-import { latencyOf } from "../../../lab/simulator/scenario.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
 import { describeOverlap } from "../../../robots/protocols/overlap.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
@@ -21,9 +20,11 @@ test.for<[SettingValues, boolean]>([
   [{ delayMs: 30 }, true],
   [{ reorder: 0.3 }, true],
   [{ latency: REGIONS }, true],
+  [{ chunkBytes: 20_000, mbitPerSec: 1 }, true],
+  [{ chunkBytes: 20_000, mbitPerSec: 10 }, false],
 ])("tells whether rumor's exchanges overlap with %o", ([settings, overlaps]) => {
   const { base } = planSimulation({ protocol: "rumor", ...settings }).series;
-  expect(describeOverlap(base, base.plan, latencyOf(base)) !== undefined).toBe(overlaps);
+  expect(describeOverlap(base) !== undefined).toBe(overlaps);
 });
 
 test("sim shows the note, with the option that removes the overlap", async () => {

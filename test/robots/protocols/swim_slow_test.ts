@@ -223,3 +223,9 @@ test.each(["helpers=-1", "fanout=1.5", "probeMs=0", "timeoutMs=1000"])(
     });
   },
 );
+
+test("has no detected fraction if the run ends before a verdict is possible", async () => {
+  const { values, notes } = await trace("--robots 8 --crash 0.2 --crash-at 1s", "swim:rounds=20");
+  expect(values).not.toHaveProperty("detected");
+  expect(notes.join()).toContain("more rounds");
+});
