@@ -50,7 +50,7 @@ export interface ExperimentRun {
   /** The measurements by CSV column, such as `rounds` or an observer's `error`. An empty cell is absent. */
   readonly values: Readonly<Partial<Record<MeasureName, number | undefined>>>;
   /** The values that are not final, because the run ended too early. The notes name the option to raise. */
-  readonly cutOff?: readonly MeasureName[];
+  readonly valuesCutOff?: readonly MeasureName[];
   /** Number of robots that do not crash for good. Absent if the run failed. */
   readonly survivors?: number;
   /** The part of the run that its costs cover. Absent with an observer or a stream. */
@@ -112,7 +112,7 @@ function runsOf(
       seed: row.seed,
       status: row.status,
       values: row.values,
-      ...(row.cutOff && { cutOff: row.cutOff }),
+      ...(row.valuesCutOff && { valuesCutOff: row.valuesCutOff }),
       ...(row.survivors !== undefined && { survivors: row.survivors }),
       ...(subject.targetCoverage && { costPeriod: costPeriodOf(batch.combination) }),
       ...(hasBandwidth && { uploads: { ...UNLIMITED_UPLOADS, ...row.uploads } }),

@@ -54,7 +54,7 @@ export function csvText(
       batch.mode,
       seed,
       row.status,
-      row.cutOff?.join(" "),
+      row.valuesCutOff?.join(" "),
       row.overload,
       ...ifBandwidth(uploads.dropped, uploads.backlog, uploads.saturated),
       ...ifObserved(row.missingReports),

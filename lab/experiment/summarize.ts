@@ -153,7 +153,9 @@ function highestLatency(batches: readonly RunBatch[], journal: RowJournal): Meas
     batches.some((batch) =>
       journal
         .rowsOf(batch)
-        .every(({ values, cutOff }) => values[name] !== undefined && !cutOff?.includes(name)),
+        .every(
+          ({ values, valuesCutOff }) => values[name] !== undefined && !valuesCutOff?.includes(name),
+        ),
     );
   return ["p99_latency_ms", "p50_latency_ms"].find(hasMean) ?? "delivered";
 }
@@ -196,7 +198,7 @@ function summarizeRows(
     const isProbability =
       (kind === "reliability" || kind === "observed") &&
       values.every((value) => value === 0 || value === 1);
-    const runsCutOff = rows.filter(({ cutOff }) => cutOff?.includes(name)).length;
+    const runsCutOff = rows.filter(({ valuesCutOff }) => valuesCutOff?.includes(name)).length;
     estimates[name] = {
       ...(isProbability ? estimateProbability(values) : estimateMean(values, valueMax, valueMin)),
       ...(runsCutOff > 0 && { runsCutOff }),

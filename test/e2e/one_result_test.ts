@@ -114,8 +114,12 @@ test.for([
     expect(simulated).toMatchObject(shared);
     expect(shapeOf(real)).toMatchObject(shapeOf(shared) as object);
     if (!canWin) return;
-    const { all, end } = simulated.measurements;
-    for (const name of ["rounds", "timeMs"]) expect(row[name], name).toBe(all?.[name] ?? null);
+    const { all, end, hasTicks } = simulated.measurements;
+    expect([hasTicks, real.measurements!.hasTicks]).toEqual(
+      Array(2).fill(!options.includes("flood")),
+    );
+    expect(row["rounds"]).toBe((hasTicks ? all?.rounds : undefined) ?? null);
+    expect(row["timeMs"]).toBe(all?.timeMs ?? null);
     for (const name of [...COST_NAMES, "traffic"])
       expect(row[name], name).toBe((options.includes("flood") ? end : all)?.[name] ?? null);
 

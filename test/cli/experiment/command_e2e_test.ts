@@ -259,9 +259,9 @@ describe("files", () => {
 
   test("reuse no run of a protocol that has changed", async () => {
     const cwd = withFiles();
-    const before = await experiment("--protocol push.ts,flood --seeds 3", cwd);
+    const before = await experiment("--protocol push.ts,anti-entropy --seeds 3", cwd);
     writeFileSync(join(cwd, "push.ts"), FILES["wide.ts"]);
-    const after = await experiment("--protocol push.ts,flood --seeds 3", cwd);
+    const after = await experiment("--protocol push.ts,anti-entropy --seeds 3", cwd);
     expect(after.stderr).toContain("reusing 3 finished runs");
     expect(meanRounds(after)[0]).toBeLessThan(meanRounds(before)[0]!);
   });

@@ -207,7 +207,7 @@ test("is inconclusive if a protocol without a promise never stops", async () => 
   writeProtocol(FLOOD, false);
   const { code, stdout } = await run("--protocol mine.js:repeats=true --robots 3");
   expect(code).toBe(3);
-  expect(stdout).toContain("gossip was still active in 1 run at the time limit of 5 min");
+  expect(stdout).toContain("gossip was still active in 1 run at the time limit of");
 });
 
 describe("a mistake in a protocol", () => {

@@ -45,13 +45,22 @@ function saveHanging(condition: string): string {
   } };`);
 }
 
-function cellsOf({ settings, values, uploads, notes, costPeriod, ...rest }: ExperimentRun) {
+function cellsOf({
+  settings,
+  values,
+  uploads,
+  notes,
+  costPeriod,
+  valuesCutOff,
+  ...rest
+}: ExperimentRun) {
   const cells = [
     ...Object.entries({
       ...settings,
       ...values,
       ...rest,
       cost_period: costPeriod,
+      cut_off: valuesCutOff?.join(" "),
       note: notes.join("; "),
     }),
     ...Object.entries(uploads ?? {}).map(([name, count]) => [`uploads_${name}`, count] as const),

@@ -116,7 +116,7 @@ it("marks a mean of only some runs with their count", async () => {
 it("draws residue against traffic, with a place for zero on the log scale", async () => {
   const page = await open(SUMMARIES.residue);
   expect(await page.textContent("#cost .figure")).toMatch(
-    /against traffic[^]*theory[^]*residue, log scale[^]*cut off/,
+    /against traffic[^]*theory[^]*residue, log scale[^]*clipped/,
   );
   expect(await page.textContent("#cost .y-axis text")).toBe("0");
   const [zero] = await heights(page, "#cost .y-axis text");
