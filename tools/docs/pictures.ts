@@ -54,7 +54,7 @@ try {
     {
       file: "thousand.jpg",
       url: `${playground.href}#robots=1000&seed=1`,
-      round: 7,
+      round: 8,
       height: 1080,
       isDark: true,
     },
