@@ -14,6 +14,7 @@ import { chartFigure, chartSvg } from "../../lab/charts/charts.ts";
 import { figureFile, type FigureMark } from "../../lab/charts/figure.ts";
 import {
   type CombinationSummary,
+  cutOffOf,
   describeMeasure,
   type ExperimentSummary,
   formatMeasure,
@@ -36,7 +37,8 @@ Each entry answers a question about gossip with one command, and checks the answ
 real system. No constant is fitted. A *robot* is a node, and a *word* is a piece of news.`;
 
 const METHOD = `Paste a command to get exactly our numbers, and a page of charts, in less than a minute. Our values are simulated means with 95%
-confidence intervals. [Experiments](../lab/experiments.md) explains how to ask your own question.
+confidence intervals, and a value without one was the same in every run. [Experiments](../lab/experiments.md) explains
+how to ask your own question.
 
 With \`--synchronous\`, all robots act at the same moment, as in textbook models. Without it, a word can take several hops in one
 round, so it needs fewer rounds.`;
@@ -117,13 +119,15 @@ function check(
   { measure }: ExperimentSummary,
   { row, independent, isHeadline, cells }: Comparison,
 ): void {
-  const { mean, margin } = row.estimates[measure]!;
+  const place = `${name} at ${JSON.stringify(row.levels)}`;
+  if (cutOffOf(row, measure) !== undefined) throw new Error(`${place}: the runs were cut off`);
+  const { mean, margin, interval } = row.estimates[measure]!;
+  // Wilson's interval is asymmetric, so its margin depends on the side.
+  const reach = margin ?? Math.abs(interval![independent < mean ? 0 : 1] - mean);
   // Among this many means, some lie outside their 95% interval, but none should be twice as far.
-  const agrees = Math.abs(mean - independent) <= Math.max(tolerance * independent, 2 * margin!);
+  const agrees = Math.abs(mean - independent) <= Math.max(tolerance * independent, 2 * reach);
   if (isFailure ? isHeadline && agrees : !agrees)
-    throw new Error(
-      `${name} at ${JSON.stringify(row.levels)}: ${cells.join(" and ")} must ${agrees ? "differ" : "agree"}`,
-    );
+    throw new Error(`${place}: ${cells.join(" and ")} must ${agrees ? "differ" : "agree"}`);
 }
 
 function indexRow(entry: GalleryEntry, comparisons: readonly Comparison[]): string[] {
