@@ -8,6 +8,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../lab/simulator/scenario.ts";
 import { simulate } from "../lab/simulator/simulate.ts";
 import type { Rule } from "../lib/faults/plan.ts";
+import { DEFAULT_LATENCY } from "../lib/gossip/network.ts";
 import { median, sum } from "../tools/statistics.ts";
 import { atMost, type Benchmark, type Row } from "./benchmark.ts";
 import { figure } from "./report.ts";
@@ -66,7 +67,12 @@ export const scaleRounds: Benchmark = {
     const rows: Row[] = [];
     for (const [name, faults] of Object.entries(faultScenarios(robots, size))) {
       progress(name);
-      const scenario = { ...DEFAULT_SCENARIO, robots, ...faults };
+      const scenario = {
+        ...DEFAULT_SCENARIO,
+        robots,
+        network: { latency: DEFAULT_LATENCY },
+        ...faults,
+      };
       const uniform = await meanRounds(scenario, seeds);
       const grouped = await meanRounds({ ...scenario, robotsPerProcess: size }, seeds);
       rows.push({

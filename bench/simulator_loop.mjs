@@ -2,8 +2,9 @@
  * Runs the averaging protocol in a plain loop, and prints the observer's last result. The argument is
  * the number of robots.
  *
- * It has the simulator's default timing in steps of 1 ms, but no copies, validation, byte counts,
- * faults or seeds. It is JavaScript, so that it spends no time on stripping types.
+ * It has the simulator's default timing in steps of 1 ms, but draws a latency for each message instead
+ * of each link. It has no copies, validation, byte counts, faults or seeds. It is JavaScript, so that it
+ * spends no time on stripping types.
  *
  * @module
  */

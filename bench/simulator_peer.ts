@@ -5,6 +5,7 @@
  */
 import { DEFAULT_SCENARIO, type RobotScenario } from "../lab/simulator/scenario.ts";
 import { simulate } from "../lab/simulator/simulate.ts";
+import { DEFAULT_LATENCY } from "../lib/gossip/network.ts";
 import { serve } from "./peer.ts";
 
 /** Runs anti-entropy until convergence. */
@@ -12,12 +13,13 @@ export interface SimulatorRequest {
   readonly robots: number;
 }
 
-/** The scenario has 64 words, 10% message loss and 1 to 10 ms latency. */
+/** The scenario has 64 words, 10% message loss and the command's default latency. */
 const SCENARIO: RobotScenario = {
   ...DEFAULT_SCENARIO,
   seed: "1",
   words: 64,
   copies: 1,
+  network: { latency: DEFAULT_LATENCY },
   plan: { rules: [{ kind: "loss", rate: 0.1 }] },
   convergenceRoundsMax: 1000,
 };

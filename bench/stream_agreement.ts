@@ -57,6 +57,8 @@ export const streamAgreements: readonly Benchmark[] = [
     protocol: "gossipsub:heartbeatMs=2000",
     topology: "random-regular:degree=8",
     warmUpMs: 10_000,
+    // The last word is announced for three more heartbeats, so a shorter run would be cut off.
+    coolDownMs: 10_000,
   }),
 ];
 
