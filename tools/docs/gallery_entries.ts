@@ -318,6 +318,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       protocol: "flood, plumtree",
       answer: `Flooding sends every word over every link, so its duplicates grow with the number of neighbors. Plumtree floods only the first
         word, and sends the others along the tree that it took, which has no duplicates while there is one publisher and nothing fails.
+        That tree consists of the fastest paths, so Plumtree has the same latency as flooding.
         It still announces each word on the other links, so it saves no messages, and saves many bytes only on long words: add \`--chunk-bytes 1000\`.`,
       options: [
         "--protocol flood,plumtree --robots 100 --sources 1",
