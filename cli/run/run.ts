@@ -50,6 +50,7 @@ import {
   hasWinner,
 } from "../../robots/protocols/choice.ts";
 import { describeOverlap } from "../../robots/protocols/overlap.ts";
+import { splitSecret } from "../../coordinator/lifecycle/shares.ts";
 import { planRun, type LaunchOptions } from "../../coordinator/settings/plan.ts";
 import { addSettingOptions } from "../shared/setting_options.ts";
 import { variableOf } from "../variables.ts";
@@ -323,7 +324,13 @@ function announceFaults(display: RunDisplay, options: RunOptions): void {
   );
   const shortWarmUp = describeShortWarmUp(options);
   if (shortWarmUp !== undefined) display.note(`warning: ${shortWarmUp}`);
-  const overlap = describeOverlap({ ...options, plan: faults, wordBytes: options.chunkBytes });
+  const words = splitSecret(options).length;
+  const overlap = describeOverlap({
+    ...options,
+    plan: faults,
+    words,
+    wordBytes: options.secret.length / words,
+  });
   if (overlap !== undefined) display.note(`warning: ${overlap}`);
   // Unlike in a simulation, this is not an error, because more robots may join.
   const unknown = findUnknownRobot(robotsInPlan(faults), robots);

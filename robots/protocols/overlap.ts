@@ -11,6 +11,7 @@ import type { WordStream } from "../../lib/gossip/deliveries.ts";
 import { linkLatency, type NetworkSettings, transmissionMs } from "../../lib/gossip/network.ts";
 import { robotName } from "../../lib/ids.ts";
 import { randomBelow, seededRandom } from "../../lib/random.ts";
+import { encodedBytesOf } from "../secret/flow_control.ts";
 import type { ProtocolChoice } from "./choice.ts";
 
 /**
@@ -36,10 +37,11 @@ export function describeOverlap(run: {
   readonly plan: FaultPlan;
   readonly stream?: WordStream | undefined;
   readonly network?: NetworkSettings | undefined;
+  readonly words: number;
   /** The size of a word, if it is large enough to matter. */
   readonly wordBytes?: number | undefined;
 }): string | undefined {
-  const { protocol, robots, gossipMs, plan, stream, network, wordBytes = 0 } = run;
+  const { protocol, robots, gossipMs, plan, stream, network, words, wordBytes = 0 } = run;
   if (protocol.name !== "rumor" || protocol.sha256 !== undefined || robots < 2) return undefined;
   // The seed is fixed, so that all runs of an experiment share one warning.
   const random = seededRandom("round trips");
@@ -53,7 +55,11 @@ export function describeOverlap(run: {
   }
 
   const { latency = { minMs: 0, maxMs: 0 }, mbitPerSec } = network ?? {};
-  const uploadMs = transmissionMs(Number(protocol.parameters["fanout"]) * wordBytes, mbitPerSec);
+  const { k, fanout } = protocol.parameters as Record<"k" | "fanout", number>;
+  // A push carries all hot words, and each word stays hot for at least k rounds.
+  const wordCount = stream ? Math.min(words, Math.ceil((k * gossipMs) / stream.everyMs)) : words;
+  const pushBytes = encodedBytesOf({ wordCount, bytes: wordCount * wordBytes });
+  const uploadMs = transmissionMs(fanout * pushBytes, mbitPerSec);
   let lateCount = 0;
   for (let sample = 0; sample < SAMPLE_COUNT; sample++) {
     const from = randomBelow(random, robots);

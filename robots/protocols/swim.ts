@@ -200,8 +200,12 @@ const swim: Protocol<SwimParameters, Data, Report> = {
         notes.push("no robot is down; to measure detection times too, add --crash 0.1");
       } else if (detection.detected === 1) {
         done = true;
-      } else if (round === rounds && outageMsMax < suspicionMult * probeMs) {
-        // The fraction so far would pass for a failure to detect.
+      } else if (
+        round === rounds &&
+        outageMsMax < suspicionMult * probeMs &&
+        hasRestarts(reports)
+      ) {
+        // These outages are too short to detect, but the fraction would pass for a failure to do so.
         detection.detected = undefined;
         notes.push("no robot has been down long enough for a verdict; use --crash or more rounds");
       } else if (round === rounds) {
@@ -361,6 +365,10 @@ function every(robot: ProtocolRobot<Data>, periodMs: number): () => boolean {
     if (dueMs <= robot.nowMs) dueMs = robot.nowMs + periodMs;
     return true;
   };
+}
+
+function hasRestarts(reports: ReadonlyMap<number, Report>): boolean {
+  return [...reports.values()].some(({ startedMs }) => startedMs > 0);
 }
 
 /** Measures how fast the robots that are down were detected. They are the ones without a report. */

@@ -62,10 +62,10 @@ test("reports a die-out as a result, with counts that agree with the trace", asy
 test("tells runs that converged before a crash from those that never did", LONG, async () => {
   const line =
     "--protocol flood --topology ring --robots 20 --words 1 --copies 1 --kill-every 200ms --fault-duration 2s";
-  const { roundsMax, measurements, unconverged } = JSON.parse((await run(`${line} --json`)).stdout);
-  expect([roundsMax, unconverged]).toEqual([measurements.all.rounds, 1]);
+  const { measurements, unconverged } = JSON.parse((await run(`${line} --json`)).stdout);
+  expect([measurements.all.runs, unconverged]).toEqual([1, 1]);
   expect((await run(`${line} --seeds 30`)).stdout).toMatch(
-    /converged .* in 23 runs on average\n.*\n +in 23 of these runs, a robot later lost the secret in a crash\n +gossip died out in 30 of 30 runs/,
+    /converged .* in 22 runs on average\n +in 22 of these runs, a robot later lost the secret in a crash\n +gossip died out in 30 of 30 runs/,
   );
 });
 

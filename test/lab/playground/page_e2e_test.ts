@@ -14,6 +14,7 @@ import { promisify } from "node:util";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
+import type { GossipMeasurements } from "../../../lib/gossip/measurements.ts";
 import { protocolSources } from "../../../lab/playground/page.ts";
 import { openWatched, startChromium, type WatchedPage } from "../../../tools/chromium.ts";
 import { buildPlayground } from "../../../tools/docs/playground.ts";
@@ -36,6 +37,8 @@ const FIND_OBSCURED = `[...document.querySelectorAll("#step-title, #step-next, #
   .map((each) => each.outerHTML)`;
 
 interface SimReport {
+  readonly measurements: GossipMeasurements;
+  readonly unconverged: number;
   readonly traceHash: string;
   readonly messages: { readonly sent: number };
   readonly roundsMax: number | null;
@@ -140,10 +143,10 @@ describe("playground", () => {
         expect(await page.textContent("#trace")).toBe(`trace ${report.traceHash}`);
         const [, messages] = /; ([\d,]+) messages/.exec((await page.textContent("#window"))!)!;
         expect(Number(messages!.replace(",", ""))).toBe(report.messages.sent);
+        const { hasTicks, all } = report.measurements;
+        const speed = hasTicks ? `in ${report.roundsMax} rounds` : `after ${all?.timeMs} ms`;
         expect(await page.textContent("#result")).toContain(
-          report.roundsMax === null
-            ? "does not converge"
-            : `converges in ${report.roundsMax} rounds`,
+          report.unconverged > 0 ? "does not converge" : `converges ${speed}`,
         );
         expect(report.violations).toEqual([]);
         expect(errors).toEqual([]);

@@ -197,10 +197,13 @@ describe("a stream", () => {
     },
   );
 
-  test("is not cut off by a robot that is down, if robots keep being killed", () => {
-    const faults = planOf({ kind: "crash", robots: ["r2"], everyMs: 50, downMs: 60_000 });
-    const result = run({ protocol: "flood", sources: "r1", faults });
-    expect(result).toMatchObject({ delivered: 0.75, isCutOff: false });
+  test("is cut off by a robot that is down, unless other restarts have not revived the gossip", () => {
+    const down = { kind: "crash", robots: ["r2"], everyMs: 50, downMs: 60_000 };
+    const churn = { kind: "crash", robots: ["r3"], everyMs: 50, downMs: 10 };
+    const results = [planOf(down), planOf(down, churn)].map((faults) =>
+      run({ protocol: "flood", sources: "r1", faults }),
+    );
+    expect(results.map(({ isCutOff }) => isCutOff)).toEqual([true, false]);
   });
 
   test("explains why a protocol cannot reply to a publication", () => {

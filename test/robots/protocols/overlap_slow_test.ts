@@ -22,6 +22,9 @@ test.for<[SettingValues, boolean]>([
   [{ latency: REGIONS }, true],
   [{ chunkBytes: 20_000, mbitPerSec: 1 }, true],
   [{ chunkBytes: 20_000, mbitPerSec: 10 }, false],
+  [{ chunkBytes: 20_000, mbitPerSec: 10, words: 10 }, true],
+  [{ chunkBytes: 20_000, mbitPerSec: 10, publishEveryMs: 10 }, true],
+  [{ chunkBytes: 20_000, mbitPerSec: 10, publishEveryMs: 1000 }, false],
 ])("tells whether rumor's exchanges overlap with %o", ([settings, overlaps]) => {
   const { base } = planSimulation({ protocol: "rumor", ...settings }).series;
   expect(describeOverlap(base) !== undefined).toBe(overlaps);

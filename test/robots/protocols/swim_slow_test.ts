@@ -224,8 +224,11 @@ test.each(["helpers=-1", "fanout=1.5", "probeMs=0", "timeoutMs=1000"])(
   },
 );
 
-test("has no detected fraction if the run ends before a verdict is possible", async () => {
-  const { values, notes } = await trace("--robots 8 --crash 0.2 --crash-at 1s", "swim:rounds=20");
+test("times out if the run ends before a verdict is possible, unless robots restart", async () => {
+  const crashed = await trace("--robots 8 --crash 0.2 --crash-at 1s", "swim:rounds=20");
+  expect(crashed.ending).toBe("timed-out");
+  const churn = faults({ kind: "crash", everyMs: 200, downMs: 700 });
+  const { ending, values } = await trace(`--robots 8 ${churn}`, "swim:rounds=30");
+  expect(ending).toBe("measured");
   expect(values).not.toHaveProperty("detected");
-  expect(notes.join()).toContain("more rounds");
 });
