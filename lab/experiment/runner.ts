@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { UnfinishedRun } from "../../lib/gossip/observation.ts";
+import type { PartialRun } from "../../lib/gossip/observation.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import { SimThread, type SimThreadOptions, WorkerExitError } from "../sweep/sim_thread.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
@@ -29,7 +29,7 @@ export interface TimedRow extends ExperimentRow {
 
 /** Tells how far a run has got, if it has started. It keeps its state once the run is stopped. */
 export interface RunSource {
-  readonly unfinished: UnfinishedRun | undefined;
+  readonly unfinished: PartialRun | undefined;
 }
 
 /** Performs runs in the simulator, on the workers of a queue, or on real robots. */

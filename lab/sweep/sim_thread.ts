@@ -5,7 +5,7 @@
  */
 import { getCompileCacheDir } from "node:module";
 import { Worker } from "node:worker_threads";
-import type { ObservedRound, UnfinishedRun } from "../../lib/gossip/observation.ts";
+import type { ObservedRound, PartialRun } from "../../lib/gossip/observation.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 import {
@@ -116,7 +116,7 @@ export class SimThread {
   }
 
   /** The run of robots that is in progress, or that was when the worker was terminated. */
-  get unfinished(): UnfinishedRun | undefined {
+  get unfinished(): PartialRun | undefined {
     const round = Atomics.load(this.#signals, SIGNAL.currentRound);
     if (round === NO_ROUND) return undefined;
     const curve = this.#observed?.done === this.done ? this.#observed.curve : [];

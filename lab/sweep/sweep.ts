@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { UnfinishedRun } from "../../lib/gossip/observation.ts";
+import type { PartialRun } from "../../lib/gossip/observation.ts";
 import { NO_ESCAPE } from "../../lib/simulation/exceptions.ts";
 import { countSeeds, seedOf, type SeedRange, type Series } from "../../lib/simulation/seeds.ts";
 import { Tally, type TallyData } from "../../lib/simulation/tally.ts";
@@ -51,7 +51,7 @@ export interface SweepProgress {
   readonly failures: number;
   readonly elapsedMs: number;
   /** The runs of robots that are in progress. */
-  readonly running: readonly UnfinishedRun[];
+  readonly running: readonly PartialRun[];
 }
 
 export interface SweepResult {
@@ -60,7 +60,7 @@ export interface SweepResult {
   /** First unfinished seed; absent if the sweep completed. */
   readonly next?: number;
   /** The run of that seed, if the abort has ended it. The tally does not include it. */
-  readonly interrupted?: UnfinishedRun & { readonly seed: string };
+  readonly interrupted?: PartialRun & { readonly seed: string };
   readonly elapsedMs: number;
   /** One-line error message, if a worker crash ended the sweep. */
   readonly died?: string;
@@ -93,7 +93,7 @@ class Sweep {
   #next: number;
   #crash: Pick<SweepResult, "died" | "crash"> | undefined;
   /** The runs that the abort has ended, by the number of their seed. */
-  readonly #interrupted = new Map<number, UnfinishedRun | undefined>();
+  readonly #interrupted = new Map<number, PartialRun | undefined>();
   #stopping = false;
   #stopTimer: NodeJS.Timeout | undefined;
 

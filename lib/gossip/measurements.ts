@@ -6,7 +6,6 @@
  */
 import { formatDuration, formatThousands, percent } from "../format.ts";
 import type { Upload, UploadCounts } from "./network.ts";
-import type { RunEnding } from "./result.ts";
 
 /** The percentage of the robots that must have the secret at each milestone. */
 const MILESTONES = { p50: 50, p90: 90, p99: 99, all: 100 } as const;
@@ -300,10 +299,7 @@ export function describeReading(
  *
  * @param ending The kind of a real run's ending, which decides the option that lengthens the run.
  */
-export function describeNonconvergence(
-  { residue }: GossipMeasurements,
-  ending?: RunEnding["kind"],
-): string {
+export function describeNonconvergence({ residue }: GossipMeasurements, ending?: string): string {
   if (residue === 0) return "not all at once, as some robots lost the secret in a crash";
   if (ending === "won") return "the first win ended the run early; --wait-for-all keeps it going";
   return `not before the run ended${ending === "timed-out" ? "; --timeout gives it more time" : ""}`;

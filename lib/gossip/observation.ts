@@ -75,7 +75,7 @@ export function describeMissingReports(curve: readonly ObservedRound[]): string 
 }
 
 /** The state of a run that has not ended. It is never a result, and enters no mean. */
-export interface UnfinishedRun {
+export interface PartialRun {
   /** Number of whole gossip intervals since time zero. */
   readonly round: number;
   /** The rounds that an observer has seen so far. It is empty if there is no observer. */
@@ -88,7 +88,7 @@ export function namesOf(curve: readonly ObservedRound[]): string[] {
 }
 
 /** Says how far some runs have got, as in `round 7` or `rounds 7 to 12`, unless there are none. */
-export function describeCurrentRounds(runs: readonly UnfinishedRun[]): string | undefined {
+export function describeCurrentRounds(runs: readonly PartialRun[]): string | undefined {
   if (runs.length === 0) return undefined;
   const rounds = runs.map(({ round }) => round);
   const first = formatThousands(Math.min(...rounds));

@@ -11,8 +11,8 @@ import type { WordStream } from "../../lib/gossip/deliveries.ts";
 import { linkLatency, type NetworkSettings, transmissionMs } from "../../lib/gossip/network.ts";
 import { robotName } from "../../lib/ids.ts";
 import { randomBelow, seededRandom } from "../../lib/random.ts";
-import { encodedBytesOf } from "../secret/flow_control.ts";
-import type { ProtocolChoice } from "./choice.ts";
+import { encodedBytesOf } from "../../robots/secret/flow_control.ts";
+import type { ProtocolChoice } from "../../robots/protocols/choice.ts";
 
 /**
  * Each late reply adds a push, and the residue is e to the power of minus the pushes per robot. A
