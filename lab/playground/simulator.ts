@@ -17,6 +17,7 @@ import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
 import { simulate } from "../simulator/simulate.ts";
 import type { RunBlock, RunMetadata } from "../../ui/web/client/run.ts";
+import { describeOverlap } from "../../coordinator/settings/overlap.ts";
 import { compileDraft } from "./compile_draft.ts";
 import { hiddenKindsOf } from "./lesson.ts";
 import { planOf, type PlaygroundPlan, protocolOf } from "./plan.ts";
@@ -50,6 +51,8 @@ export interface SimulatedRun {
   readonly outcome: SimulationOutcome;
   /** Every change in the words that a robot knows. */
   readonly knownWords: readonly KnownWordsRecord[];
+  /** The note on overlapping exchanges. It needs the fault injector, which only the worker's script has. */
+  readonly overlap: string | undefined;
 }
 
 /** The runs or their problem. `plans` is empty if the protocol or the settings are unusable. */
@@ -105,7 +108,8 @@ function recordRun(
     const outcome = simulate(scenario, { recorder, protocolModule, checked });
     recording.end();
     const knownWords = knownWordsOf(recording.learnings, scenario.words);
-    return { metadata: buildRunMetadata(scenario, outcome.virtualMs), blocks, outcome, knownWords };
+    const metadata = buildRunMetadata(scenario, outcome.virtualMs);
+    return { metadata, blocks, outcome, knownWords, overlap: describeOverlap(scenario) };
   } catch (error) {
     // The engine may have wrapped the recorder's error as a failure of the protocol.
     throw recording.isTruncated ? new InvalidValueError(TOO_LARGE) : error;
