@@ -6,6 +6,7 @@
  */
 import { drawCrashTimes } from "../../lib/faults/permanent_crashes.ts";
 import { allFaultsDueMs } from "../../lib/faults/plan_duration.ts";
+import { observedAtMs } from "../../robots/protocols/choice.ts";
 import { callWithTimeout, compileProtocol } from "../../robots/protocols/compile.ts";
 import { ObserverRunner } from "../../robots/protocols/observer.ts";
 import { ProtocolError } from "../../robots/protocols/runner.ts";
@@ -21,10 +22,10 @@ const CALL_MS_MAX = 60_000;
 const CALL_MS_PER_ROBOT = 0.5;
 
 function serve({ config, source, plan }: ObserverSettings): void {
-  const { protocol: choice, robots, gossipMs } = config;
+  const { robots } = config;
   const module = source && compileProtocol(source);
   const lastFaultMs = allFaultsDueMs(drawCrashTimes(plan, config.seed), config.killEveryMs);
-  const runner = new ObserverRunner({ choice, module, robots, gossipMs, lastFaultMs });
+  const runner = new ObserverRunner({ run: config, module, lastFaultMs });
   const crashes = new RunCrashes(config);
   const timeoutMs = Math.ceil(Math.max(CALL_MS_MAX, robots * CALL_MS_PER_ROBOT));
 
@@ -34,7 +35,7 @@ function serve({ config, source, plan }: ObserverSettings): void {
     for (const { json, isStandIn } of pieces) {
       for (const [robot, report] of Object.entries(JSON.parse(json) as object)) {
         // The report may have been taken before the crash.
-        if (crashes.timeMs(Number(robot) - 1) <= round * gossipMs) continue;
+        if (crashes.timeMs(Number(robot) - 1) <= observedAtMs(config, round)) continue;
         reports.set(Number(robot), report);
         if (isStandIn) missingReports += 1;
       }

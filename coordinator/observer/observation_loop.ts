@@ -9,7 +9,7 @@ import { observedEvent } from "../../lib/gossip/observed_event.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
-import { lastObservedRound, nextObservedRound } from "../../robots/protocols/choice.ts";
+import { fixedLengthMs, nextObservedRound, observedAtMs } from "../../robots/protocols/choice.ts";
 import { explainError, ignoreOutage } from "../../robots/redis/errors.ts";
 import { appendEvents } from "../../robots/redis/event_stream.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
@@ -52,11 +52,7 @@ export class ObservationLoop {
       (group) => [group, monitor.tally.crashes.endMs(group)] as const,
     );
     this.#options = options;
-    this.#assembler = new RoundAssembler(
-      new Map(ends),
-      config.gossipMs,
-      lastObservedRound(config.protocol),
-    );
+    this.#assembler = new RoundAssembler(new Map(ends), config.gossipMs, fixedLengthMs(config)!);
     this.#child = new ObserverChild({ config, source, plan }, onOutput);
     this.#run().catch(this.#onError);
   }
@@ -109,7 +105,7 @@ export class ObservationLoop {
         this.#unpublished.push(event);
       }
       if (end !== undefined) return onEnd(end);
-      round = nextObservedRound(config.protocol, round)!;
+      round = nextObservedRound(config, round)!;
     }
   }
 
@@ -117,7 +113,7 @@ export class ObservationLoop {
   async #read(round: number, startedAtMs: number): Promise<void> {
     const { store, config } = this.#options;
     const atMs = monotonicNowMs() - startedAtMs;
-    if (atMs < round * config.gossipMs) return sleep(POLL_MS);
+    if (atMs < observedAtMs(config, round)) return sleep(POLL_MS);
     const groups = this.#assembler.awaited(round);
     const batches = await store.reports.read(groups).catch(ignoreOutage);
     if (!batches?.some((pieces) => pieces.length > 0)) await sleep(POLL_MS);

@@ -54,12 +54,15 @@ interface ProcessReports {
 /** All times count from time zero. */
 export class RoundAssembler {
   readonly #gossipMs: number;
-  readonly #lastRound: number;
+  readonly #lengthMs: number;
   readonly #processes = new Map<RobotId, ProcessReports>();
 
-  /** @param endsMs Maps each process to the time at which its last robot crashes, or to infinity. */
-  constructor(endsMs: ReadonlyMap<RobotId, number>, gossipMs: number, lastRound: number) {
-    this.#lastRound = lastRound;
+  /**
+   * @param endsMs Maps each process to the time at which its last robot crashes, or to infinity.
+   * @param lengthMs The time of the last round, which may be shorter than the others.
+   */
+  constructor(endsMs: ReadonlyMap<RobotId, number>, gossipMs: number, lengthMs: number) {
+    this.#lengthMs = lengthMs;
     this.#gossipMs = gossipMs;
     for (const [group, endMs] of endsMs) {
       const process = {
@@ -77,7 +80,7 @@ export class RoundAssembler {
   /** Lists the processes that `round` lacks. Reading only from them bounds the memory. */
   awaited(round: number): RobotId[] {
     return [...this.#processes].flatMap(([group, { endMs, snapshots }]) =>
-      round * this.#gossipMs < endMs && (snapshots.at(-1)?.round ?? -1) < round ? group : [],
+      this.#timeOf(round) < endMs && (snapshots.at(-1)?.round ?? -1) < round ? group : [],
     );
   }
 
@@ -103,7 +106,7 @@ export class RoundAssembler {
       process.snapshots.push(snapshot);
       process.isExpected = false;
       // A process that was cut off together with its host has only been presumed dead.
-      if ((process.exitsMs.get(header.generation) ?? Infinity) < header.round * this.#gossipMs)
+      if ((process.exitsMs.get(header.generation) ?? Infinity) < this.#timeOf(header.round))
         process.exitsMs.delete(header.generation);
     }
   }
@@ -135,9 +138,13 @@ export class RoundAssembler {
     return { round, pieces };
   }
 
+  #timeOf(round: number): number {
+    return Math.min(round * this.#gossipMs, this.#lengthMs);
+  }
+
   #choose(process: ProcessReports, round: number): Snapshot | "down" | "wait" {
     const { endMs, snapshots, exitsMs, isExpected, readAtMs, silentMs } = process;
-    const timeMs = round * this.#gossipMs;
+    const timeMs = this.#timeOf(round);
     const waitedMs = Math.min(silentMs, readAtMs - timeMs);
     if (timeMs >= endMs) return "down";
     const last = snapshots.find((snapshot) => snapshot.round <= round);
@@ -154,7 +161,7 @@ export class RoundAssembler {
       return waitedMs < RESTART_NOTICE_MS ? "wait" : "down";
     }
     // As far as is known, it was up. If it has exited since, only a replacement can still report.
-    const silenceMsMax = round === this.#lastRound ? LAST_SILENCE_MS_MAX : SILENCE_MS_MAX;
+    const silenceMsMax = timeMs === this.#lengthMs ? LAST_SILENCE_MS_MAX : SILENCE_MS_MAX;
     const waitMs = exitsMs.has(last.generation) ? RESTART_NOTICE_MS : silenceMsMax;
     return next === undefined && waitedMs < waitMs ? "wait" : last;
   }

@@ -24,9 +24,11 @@ import {
 import {
   isAntiEntropy,
   lastObservedRound,
+  observeEveryMin,
   PROTOCOL_INBOX_MAX,
   PROTOCOL_NAMES,
   type ProtocolChoice,
+  protocolInStream,
   roundsOption,
   whyStreamIsNeeded,
 } from "../../robots/protocols/choice.ts";
@@ -103,7 +105,7 @@ export function resolveSettings(
   const { protocol = SETTINGS.protocol.default, topology = SETTINGS.topology.default } = given;
   const shorthands = settingArguments({ exchange: given.exchange, fanout: given.fanout }).join(" ");
   const subject = `the protocol ${protocol}${shorthands && ` with ${shorthands}`}`;
-  const gossip = refuseInvalid(subject, () => protocolOf(protocol, given));
+  const gossip = { ...refuseInvalid(subject, () => protocolOf(protocol, given)) };
   const graph = refuseInvalid(`the topology ${topology}`, () =>
     graphOf(topology, given, defaultRobots),
   );
@@ -119,11 +121,12 @@ export function resolveSettings(
       2,
     );
   const { isObserved } = gossip.protocol;
-  if (isObserved) checkObservedRun(given, mode, gossip.protocol, faults);
-  else if (stream) checkStream(given, mode, { ...gossip, stream, faults });
+  if (isObserved) gossip.protocol = observedProtocol(given, gossip.protocol, stream);
+  if (stream) checkStream(given, mode, { ...gossip, stream, faults });
+  else if (isObserved) checkObservedRun(given, mode, gossip.protocol, faults);
   // Only a real run that has a winner uses the sample text.
   const hasText = hasOwnSecret(given) || (mode === "real" && !isObserved && !stream);
-  const usualWords = isObserved ? 1 : stream ? SEVERAL_WORDS : defaultWords;
+  const usualWords = stream ? SEVERAL_WORDS : isObserved ? 1 : defaultWords;
   const input = secretOf({ ...given, words: given.words ?? (hasText ? undefined : usualWords) });
   const wordCount = splitSecret(input).length;
   const copies = copiesOf(given, graph.robots, wordCount, faults);
@@ -218,6 +221,38 @@ function findGivenFlag(given: SettingValues, names: readonly SettingName[]): str
   return found && SETTINGS[found].flag;
 }
 
+/**
+ * Adapts a protocol with an observer to the words of its run.
+ *
+ * @throws UserError (exit code 2) if it cannot have those words, or its parameters do not suit a stream.
+ */
+function observedProtocol(
+  given: SettingValues,
+  protocol: ProtocolChoice,
+  stream: WordStream | undefined,
+): ProtocolChoice {
+  const flag = findGivenFlag(given, ["publishEveryMs", "words", "copies", "sources", "chunkBytes"]);
+  if (flag === undefined) return protocol;
+  if (protocol.sha256 === undefined)
+    throw new UserError(
+      `cannot use ${flag} with the protocol ${protocol.name}: it spreads no words`,
+      2,
+    );
+  if (stream === undefined) return { ...protocol, spreadsWords: true };
+  const { words = SEVERAL_WORDS, gossipMs = SETTINGS.gossipMs.default } = given;
+  refuseInStream(
+    "rounds" in splitParameters(given.protocol!).given && "the parameter rounds",
+    "--cool-down sets the end of the run",
+  );
+  const rounds = lastObservedRound({ protocol, stream, words, gossipMs });
+  const stepMin = observeEveryMin(rounds);
+  refuseInStream(
+    Number(protocol.parameters["observeEvery"]) < stepMin && `the protocol ${protocol.name}`,
+    `its ${formatThousands(rounds)} rounds are too many to observe; set observeEvery=${stepMin}`,
+  );
+  return protocolInStream(protocol);
+}
+
 /** @throws UserError (exit code 2) if a setting or a fault would have no effect on an observed run. */
 function checkObservedRun(
   given: SettingValues,
@@ -235,18 +270,15 @@ function checkObservedRun(
   };
   const noWinner = "a run with an observer has no secret and no winner";
   refuseSettings(["secret", "secretFile", "quietMs", "waitForAll"], noWinner);
-  refuseSettings(["publishEveryMs"], "a run has an observer or a stream of words, not both");
   const claimRule = faults.rules.find(isClaimRule);
   if (claimRule) refuse(`the fault ${claimRule.kind}`, noWinner);
-  if (protocol.sha256 === undefined)
-    refuseSettings(["words", "copies", "sources", "chunkBytes"], "it spreads no words");
   if (mode === "simulated")
     refuseSettings(
       ["timeoutMs", "deadlineMs"],
       `set the length of the run in rounds, as in ${roundsOption(protocol, 200)}`,
     );
   const { gossipMs = SETTINGS.gossipMs.default, faultMs = 0 } = given;
-  const rounds = lastObservedRound(protocol);
+  const rounds = lastObservedRound({ protocol, gossipMs, words: 1 });
   const lengthMs = rounds * gossipMs;
   if (mode === "real" && lengthMs > DAY_MS)
     refuse(`rounds=${rounds}`, "the run would last longer than a day");

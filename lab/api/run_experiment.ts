@@ -87,7 +87,7 @@ export async function runExperiment(options: RunExperimentOptions): Promise<Expe
       coverage: options.coverage,
     });
     const journal = new RowJournal();
-    const check = isObserved(combinations[0]!)
+    const check = combinations.some(isObserved)
       ? firstRunsCheck(undefined, batches, journal)
       : undefined;
     const runner = new SimulatedRunner(combinations, coverage, jobs);

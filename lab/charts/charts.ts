@@ -39,7 +39,7 @@ import {
   UNREACHED_NOTE,
 } from "./summary.ts";
 
-/** Instead of `coverage`, an observed experiment has a curve for each name, such as `curve-error`. */
+/** An observed experiment has a curve for each name, such as `curve-error`, and `coverage` only if it has words. */
 export type ChartName = "measurement" | "coverage" | "cost" | `curve-${string}`;
 
 /** The reader's choices. Each has a default that suits the data. */
@@ -328,9 +328,11 @@ function costChart(summary: ExperimentSummary, view: ResolvedView): ChartContent
   const { along, color } = assignFactors(summary, view);
   const { kind } = measureOf(view.measure, summary);
   const isResidue = kind === "reliability" && view.measure === "residue";
-  const isOutcome = !summary.isStream && (kind === "reliability" || kind === "observed");
+  const isOutcome = kind === "observed" || (kind === "reliability" && !summary.isStream);
   const latency = kind === "latency" ? view.measure : "p50_latency_ms";
-  const speed = view.measure.endsWith("time_ms") ? "time_ms" : "rounds";
+  const unit = view.measure.endsWith("time_ms") ? "time_ms" : "rounds";
+  // In an observed run, only the milestones say how fast the words were.
+  const speed = summary.observedNames && kind === "milestone" ? view.measure : unit;
   const x = isOutcome ? view.cost : summary.isStream ? latency : speed;
   const y = isOutcome ? view.measure : view.cost;
   const names = shortLevels(along);

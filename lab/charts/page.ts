@@ -23,6 +23,7 @@ import {
   measureOf,
   statusesOf,
   UNREACHED_NOTE,
+  wordMeasureNames,
 } from "./summary.ts";
 import { FIGURE_STYLE } from "./theme.ts";
 
@@ -79,8 +80,8 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
         </ul>`
       }
       ${chartSection("measurement", "Measurement", [controls, logX, logY])}
-      ${theoryNotes.map((note) => html`<p class="hint">${note}</p>`)}
-      ${curves ?? chartSection("coverage", "Coverage", logX)}
+      ${theoryNotes.map((note) => html`<p class="hint">${note}</p>`)} ${curves}
+      ${wordMeasureNames(summary).length > 0 && chartSection("coverage", "Coverage", logX)}
       ${costs.length > 0 && chartSection("cost", "Cost", [select("Cost", "cost", costs, describe), logX, logY])}
       <h2>Reproduce this experiment</h2>
       <p>${settings.join(" · ")}</p>

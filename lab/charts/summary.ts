@@ -55,12 +55,20 @@ const STREAM_MEASURES = {
   bytes_per_delivery: { label: "bytes per delivery", kind: "cost" },
 } as const;
 
+/** In an observed run, `rounds` and `time_ms` count until the end, so convergence is one more milestone. */
+const OBSERVED_MEASURES = {
+  ...MEASURES,
+  rounds: { label: "rounds (ticks per robot)", kind: "speed" },
+  p100_rounds: { label: "rounds to converge", kind: "milestone" },
+  p100_time_ms: { label: "time (ms) to converge", kind: "milestone" },
+} as const;
+
 /** A built-in measurement, or a name that an observer returns. */
 export type MeasureName = keyof typeof MEASURES | keyof typeof STREAM_MEASURES | (string & {});
 
 export const MEASURE_NAMES = Object.keys(MEASURES) as MeasureName[];
 
-/** The measurements that every observed run has. An observer may reuse any other built-in name. */
+/** The measurements that every observed run has. */
 export const TOTAL_NAMES: readonly MeasureName[] = [
   "rounds",
   "time_ms",
@@ -159,13 +167,13 @@ export interface CombinationSummary {
   readonly predictions: Partial<Record<MeasureName, number>>;
   /**
    * The highest coverage reached so far, as a fraction, averaged over all runs that did not fail.
-   * It has up to 101 points in chronological order, and is 0 before the first. Observed runs have none.
+   * It has up to 101 points in chronological order, and is 0 before the first. Runs without words have none.
    * In a stream, it is the delivered fraction against the age of a word.
    */
   readonly coverage?: readonly (readonly [timeMs: number, fraction: number])[];
   /** For each run that the coverage chart draws, the times at which it reached 1%, 2% and so on. */
   readonly coverageSampleMs?: readonly (readonly number[])[];
-  /** Present if the protocol has an observer. */
+  /** Present if any protocol of the experiment has an observer. */
   readonly observed?: {
     readonly gossipMs: number;
     /** Number of real runs in which reports were missing in any round. */
@@ -185,6 +193,8 @@ export interface ExperimentSummary {
   readonly observedNames?: readonly string[];
   /** Present instead of `targetCoverage` if the words are published over time. */
   readonly isStream?: true;
+  /** Present if the runs are observed, and also measure the spread of words that exist at time zero. */
+  readonly hasObservedSpread?: true;
   /** Whether robots crash for good in any combination. */
   readonly hasPermanentCrashes: boolean;
   /** The measurement to show first. */
@@ -200,30 +210,44 @@ export interface ExperimentSummary {
 }
 
 /** The part of a summary that determines its measurements and statuses. */
-export type ExperimentSubject = Pick<ExperimentSummary, "observedNames" | "isStream">;
+export type ExperimentSubject = Pick<
+  ExperimentSummary,
+  "observedNames" | "isStream" | "hasObservedSpread"
+>;
 
 /** Returns the measurements of an experiment, in the order of their columns. */
-export function measureNames({
+export function measureNames(subject: ExperimentSubject): readonly MeasureName[] {
+  const { observedNames } = subject;
+  const ofWords = wordMeasureNames(subject);
+  return observedNames ? [...observedNames, ...ofWords, ...TOTAL_NAMES] : ofWords;
+}
+
+/** Returns the measurements that describe the words of an experiment, if it has any. */
+export function wordMeasureNames({
   observedNames,
   isStream,
+  hasObservedSpread,
 }: ExperimentSubject): readonly MeasureName[] {
   if (isStream) return Object.keys(STREAM_MEASURES);
-  return observedNames ? [...observedNames, ...TOTAL_NAMES] : MEASURE_NAMES;
+  if (!observedNames) return MEASURE_NAMES;
+  if (!hasObservedSpread) return [];
+  return Object.keys(OBSERVED_MEASURES).filter((name) => !TOTAL_NAMES.includes(name));
 }
 
 /** Returns the label and kind of a measurement. An observer's number is known only by its name. */
 export function measureOf(
   name: MeasureName,
-  { observedNames, isStream }: ExperimentSubject,
+  subject: ExperimentSubject,
 ): {
   label: string;
   kind: "speed" | "cost" | "reliability" | "milestone" | "latency" | "observed";
 } {
-  if (isStream) return STREAM_MEASURES[name as keyof typeof STREAM_MEASURES];
-  if (observedNames && !TOTAL_NAMES.includes(name)) return { label: name, kind: "observed" };
-  if (observedNames && name === "rounds")
-    return { label: "rounds (ticks per robot)", kind: "speed" };
-  return MEASURES[name as keyof typeof MEASURES];
+  if (subject.isStream && Object.hasOwn(STREAM_MEASURES, name))
+    return STREAM_MEASURES[name as keyof typeof STREAM_MEASURES];
+  if (!subject.observedNames) return MEASURES[name as keyof typeof MEASURES];
+  return TOTAL_NAMES.includes(name) || wordMeasureNames(subject).includes(name)
+    ? OBSERVED_MEASURES[name as keyof typeof OBSERVED_MEASURES]
+    : { label: name, kind: "observed" };
 }
 
 /** Returns the statuses that the runs of an experiment can have. The first one is success. */
@@ -231,8 +255,8 @@ export function statusesOf({
   observedNames,
   isStream,
 }: ExperimentSubject): readonly [RowStatus, ...RowStatus[]] {
-  if (isStream) return STREAM_STATUSES;
-  return observedNames ? OBSERVED_STATUSES : SECRET_STATUSES;
+  if (observedNames) return OBSERVED_STATUSES;
+  return isStream ? STREAM_STATUSES : SECRET_STATUSES;
 }
 
 /** Returns a cost's column in the CSV file, such as `bytes_per_robot` for `bytesPerRobot`. */
@@ -245,9 +269,11 @@ export function describeMeasure(name: MeasureName, summary: ExperimentSummary): 
   const { targetCoverage, hasPermanentCrashes } = summary;
   const { label, kind } = measureOf(name, summary);
   const neutralLabel = hasPermanentCrashes ? label : label.replace("survivor", "robot");
-  if (summary.isStream) return neutralLabel;
-  if (targetCoverage === undefined)
-    return kind === "observed" ? `final ${label}` : `${label} until the end`;
+  if (kind === "observed") return `final ${label}`;
+  if (targetCoverage === undefined) {
+    const isTotal = kind === "speed" || (kind === "cost" && !name.endsWith("_per_delivery"));
+    return isTotal ? `${label} until the end` : neutralLabel;
+  }
   const toTarget = targetCoverage === 1 ? "to converge" : `to ${100 * targetCoverage}% coverage`;
   if (kind === "speed") return `${label} ${toTarget}`;
   if (kind !== "cost") return neutralLabel;
@@ -261,6 +287,7 @@ export function describeMeasure(name: MeasureName, summary: ExperimentSummary): 
 export function chartedCosts(summary: ExperimentSummary): MeasureName[] {
   const costs = measureNames(summary).filter((name) => measureOf(name, summary).kind === "cost");
   if (!summary.observedNames) return costs;
+  if (summary.isStream) return costs.filter((name) => !TOTAL_NAMES.includes(name));
   return costs.filter((name) => {
     const all = summary.combinations.flatMap(({ estimates }) => estimates[name] ?? []);
     return all.some(
@@ -276,8 +303,12 @@ export function costPeriods({ combinations }: ExperimentSummary): CostPeriod[] {
 
 /** Returns a sentence that says what the costs of an experiment include. */
 export function explainCosts(summary: ExperimentSummary): string {
-  if (summary.isStream)
-    return `Costs are those of the ${summary.hasPermanentCrashes ? "survivors" : "robots"} from the warm-up until gossip stopped or converged, divided by the deliveries.`;
+  if (summary.isStream) {
+    const perDelivery = `those of the ${summary.hasPermanentCrashes ? "survivors" : "robots"} from the warm-up until gossip stopped or converged, divided by the deliveries.`;
+    return summary.observedNames
+      ? `Costs per delivery are ${perDelivery} Costs per robot cover the whole run.`
+      : `Costs are ${perDelivery}`;
+  }
   const periods = costPeriods(summary);
   const start = `Costs are per ${summary.hasPermanentCrashes ? "survivor" : "robot"}`;
   if (summary.observedNames) return `${start}, until the last observation.`;
@@ -320,14 +351,21 @@ export function explainCutOff(
   summary: ExperimentSummary,
   measures: readonly MeasureName[],
 ): string | undefined {
-  if (!summary.combinations.some((row) => measures.some((name) => cutOffOf(row, name))))
-    return undefined;
-  if (summary.observedNames)
-    return "Some runs were cut off before the observer was done, so their totals are only lower bounds (≥); raise the protocol's parameter rounds.";
-  const start =
-    "Some runs were cut off while gossip was under way, which leaves only a lower bound (≥)";
-  if (summary.isStream) return `${start} or the cost so far; raise --cool-down.`;
-  return `${start} or an upper bound (≤); raise --timeout, or --deadline if the faults end.`;
+  const { combinations, observedNames, isStream } = summary;
+  const marked = measures.filter((name) => combinations.some((row) => cutOffOf(row, name)));
+  const ofWords = wordMeasureNames(summary);
+  const limit = isStream
+    ? "--cool-down"
+    : observedNames
+      ? "the protocol's parameter rounds"
+      : "--timeout, or --deadline if the faults end";
+  const sentences = [
+    marked.some((name) => !ofWords.includes(name)) &&
+      `Some runs were cut off before the observer was done, so their totals are only lower bounds (≥); raise ${limit}.`,
+    marked.some((name) => ofWords.includes(name)) &&
+      `Some runs were cut off while gossip was under way, which leaves only a lower bound (≥) or ${isStream ? "the cost so far" : "an upper bound (≤)"}; raise ${limit}${observedNames ? ", unless the observer's done has ended them" : ""}.`,
+  ];
+  return sentences.filter(Boolean).join(" ") || undefined;
 }
 
 /** Formats a combination's estimate of a measurement, which must exist, and marks a bound. */

@@ -8,7 +8,7 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import { hasWinner } from "../../robots/protocols/choice.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import type { SettingValues } from "../../robots/settings.ts";
-import type { CostPeriod } from "../charts/summary.ts";
+import type { CostPeriod, ExperimentSubject } from "../charts/summary.ts";
 import type { SimulationPlan } from "../sweep/plan.ts";
 
 /** Where the real runs of an experiment take place, and how many there are. */
@@ -69,7 +69,7 @@ export function checkCombination<T>(levels: Combination["levels"], check: () => 
   }
 }
 
-/** Checks whether an observer measures the runs. All combinations of an experiment agree on this. */
+/** Checks whether an observer measures the runs. Only in a stream can combinations differ in this. */
 export function isObserved({ simulation }: Combination): boolean {
   return simulation.series.base.protocol.isObserved === true;
 }
@@ -77,6 +77,14 @@ export function isObserved({ simulation }: Combination): boolean {
 /** Checks whether the words are published over time. All combinations of an experiment agree on this. */
 export function isStream({ simulation }: Combination): boolean {
   return simulation.series.base.stream !== undefined;
+}
+
+/** Returns what the runs measure about their words, which all combinations of an experiment agree on. */
+export function wordSubjectOf(combination: Combination): Omit<ExperimentSubject, "observedNames"> {
+  if (isStream(combination)) return { isStream: true };
+  return combination.simulation.series.base.protocol.spreadsWords
+    ? { hasObservedSpread: true }
+    : {};
 }
 
 /** Checks whether a run ends at its target coverage. Otherwise, it lasts until gossip stops, or has a set length. */

@@ -5,7 +5,8 @@
  */
 import { quote } from "../../lib/format.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { MEASURE_NAMES, measureNames, measureOf, TOTAL_NAMES } from "../charts/summary.ts";
+import { MEASURE_NAMES, measureNames, measureOf } from "../charts/summary.ts";
+import { wordSubjectOf } from "./combination.ts";
 import type { RowJournal, RunBatch } from "./rows.ts";
 
 /** The page also offers the milestones, but only `--coverage` makes a run end at one of them. */
@@ -55,7 +56,8 @@ export function firstRunsCheck(
     const rows = simulated.flatMap((batch) => journal.rowsOf(batch));
     if (rows.every(({ status }) => status === "failed")) throw new UserError(rows[0]!.notes[0]!, 2);
     if (measure === undefined) return;
-    const names = [...journal.observedNames(batches), ...TOTAL_NAMES];
+    const observedNames = journal.observedNames(batches);
+    const names = measureNames({ ...wordSubjectOf(batches[0]!.combination), observedNames });
     // A run that failed might have returned the name, and its own error matters more.
     if (names.includes(measure) || firstRows.some((row) => row!.status === "failed")) return;
     throw new UserError(

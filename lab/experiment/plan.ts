@@ -116,6 +116,7 @@ export function planExperiment(given: SettingLists, options: ExperimentOptions):
     };
     return { levels, cells, settings, simulation };
   });
+  checkSameWords(combinations);
   if (options.coverage !== undefined) checkCoverageApplies(combinations[0]!);
   const factors = axes.map(({ name, levels, numbers }) => ({
     name,
@@ -215,24 +216,41 @@ function sizeOfEdgeLists({ robots, topology: topologies = [] }: SettingLists): n
   );
 }
 
-/** Checks whether the protocols have observers. @throws UserError (exit code 2) if only some do. */
+/**
+ * Checks whether any of the protocols has an observer.
+ *
+ * @throws UserError (exit code 2) if their runs are not measured in the same way.
+ */
 function areObserved(
   choices: readonly SettingValues[],
   levelsOf: (settings: SettingValues) => Combination["levels"],
 ): boolean {
-  const protocols = Array.from(
+  const runs = Array.from(
     Map.groupBy(choices, ({ protocol }) => protocol),
     ([protocol, [first]]) =>
       checkCombination(levelsOf(first!), () => {
         const { publishEveryMs } = first!;
-        return resolveSettings({ protocol, publishEveryMs }, "simulated").protocol;
+        return resolveSettings({ protocol, publishEveryMs }, "simulated");
       }),
   );
-  const observed = protocols.find((protocol) => !hasWinner({ protocol }));
-  const other = protocols.find((protocol) => hasWinner({ protocol }));
+  const observed = runs.find(({ protocol }) => protocol.isObserved)?.protocol;
+  const other = runs.find(hasWinner)?.protocol;
   if (observed === undefined || other === undefined) return observed !== undefined;
   throw new UserError(
     `cannot compare ${observed.name}, which has an observer, with ${other.name}, which has none: their runs end and are measured differently; use two experiments`,
+    2,
+  );
+}
+
+/** @throws UserError (exit code 2) if only some of the runs have words. */
+function checkSameWords(combinations: readonly Combination[]): void {
+  const runs = combinations.map(({ simulation }) => simulation.series.base);
+  const withWords = runs.find(hasWords)?.protocol;
+  const without = runs.find((run) => !hasWords(run))?.protocol;
+  if (withWords === undefined || without === undefined) return;
+  const remedy = without.sha256 === undefined ? "use two experiments" : "add --words 1";
+  throw new UserError(
+    `cannot compare ${withWords.name}, whose words are measured, with ${without.name}, whose words are not; ${remedy}`,
     2,
   );
 }

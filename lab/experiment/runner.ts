@@ -208,7 +208,7 @@ function simulatedRow(
     notes: outcome.isStillActive ? [`gossip was still active at the time limit of ${limit}`] : [],
   };
   const row = rowOf(result, details, combination, targetCoverage);
-  if (!result.measurements) return row;
+  if (!result.measurements || result.observation) return row;
   // `sim` waits for every robot, and under churn it might do so for thousands of rounds.
   const repeatMs = 1000 * Math.ceil((REPEAT_TIME_FACTOR * (virtualMs + quietMs) + 1) / 1000);
   const mayNotEnd = heal === false && timeoutMs === undefined && plan.rules.some(isOutageRule);

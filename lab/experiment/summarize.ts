@@ -15,8 +15,9 @@ import {
   measureOf,
   NO_TICKS_NOTE,
   statusesOf,
+  wordMeasureNames,
 } from "../charts/summary.ts";
-import { costPeriodOf, isObserved, isStream } from "./combination.ts";
+import { costPeriodOf, isObserved, isStream, wordSubjectOf } from "./combination.ts";
 import { summarizeCurves } from "./curves.ts";
 import { estimateMean, estimateProbability } from "./estimates.ts";
 import { hideSecret } from "../sweep/plan.ts";
@@ -70,7 +71,11 @@ export function summarize(
     allRows.some(({ values }) => values.reached_all === 0);
   const measure =
     chosenMeasure ??
-    (subject.observedNames && firstInformative([...subject.observedNames, "rounds"], allRows)) ??
+    (subject.observedNames &&
+      firstInformative(
+        [...subject.observedNames, ...(subject.isStream ? [] : ["rounds"])],
+        allRows,
+      )) ??
     (subject.isStream && highestLatency(batches, journal)) ??
     (missesSurvivors ? "delivered" : lacksRounds(allRows) ? "time_ms" : "rounds");
   const rankOf = ({ values }: ExperimentRow): number => values[measure] ?? -Number.MAX_VALUE;
@@ -100,6 +105,10 @@ export function summarize(
       ...summarizeRows(rows, pick(byMeasure, DOTS_MAX), subject),
     };
     const { base } = combination.simulation.series;
+    const coverage = wordMeasureNames(subject).length > 0 && {
+      coverage: meanCoverage(byCoverage),
+      coverageSampleMs: pick(byCoverage, CURVES_MAX).map((row) => row.coverageMs),
+    };
     if (subject.observedNames) {
       const drawnSeeds = new Set(pick(byMeasure, OBSERVED_CURVES_MAX).map(({ seed }) => seed));
       const observed = {
@@ -107,21 +116,14 @@ export function summarize(
         runsMarked: rows.filter(({ missingReports }) => missingReports).length,
         curves: summarizeCurves(batch, journal, drawnSeeds, batches.length),
       };
-      return [{ ...common, observed, predictions: {} }];
+      return [{ ...common, ...coverage, observed, predictions: {} }];
     }
     const mayHaveTheory = mode === "simulated" && !subject.isStream;
     const prediction = mayHaveTheory
       ? predict(base, targetCoverage, common.estimates.traffic?.mean)
       : undefined;
     if (mayHaveTheory) theoryNotes.add(prediction?.source ?? THEORY_SCOPE);
-    return [
-      {
-        ...common,
-        coverage: meanCoverage(byCoverage),
-        coverageSampleMs: pick(byCoverage, CURVES_MAX).map((row) => row.coverageMs),
-        predictions: prediction?.values ?? {},
-      },
-    ];
+    return [{ ...common, ...coverage, predictions: prediction?.values ?? {} }];
   });
   return {
     command,
@@ -136,14 +138,15 @@ export function summarize(
   };
 }
 
-/** Returns what the runs measure: an observer's numbers, a stream, or the spread of a secret. */
+/** Returns what the runs measure: an observer's numbers, a stream or the spread of words, or several of these. */
 export function subjectOf(
   batches: readonly RunBatch[],
   journal: RowJournal,
   targetCoverage: number,
 ): ExperimentSubject & Pick<ExperimentSummary, "targetCoverage"> {
   const first = batches[0]!.combination;
-  if (isObserved(first)) return { observedNames: journal.observedNames(batches) };
+  if (batches.some(({ combination }) => isObserved(combination)))
+    return { observedNames: journal.observedNames(batches), ...wordSubjectOf(first) };
   return isStream(first) ? { isStream: true } : { targetCoverage };
 }
 

@@ -8,7 +8,7 @@ import { type Checker, type RobotView, type GroundTruth, survivorsOf } from "./c
 import { Findings } from "./findings.ts";
 import { robotName } from "../../lib/ids.ts";
 import { formatList, pluralize } from "../../lib/format.ts";
-import { isAntiEntropy } from "../../robots/protocols/choice.ts";
+import { hasWinner, isAntiEntropy } from "../../robots/protocols/choice.ts";
 
 export const CONVERGENCE = "convergence";
 
@@ -85,8 +85,10 @@ export class Convergence extends Findings implements Checker {
     const missingCount = this.#words - robot.known.count;
     if (missingCount > 0 && this.#isCutOff(robot, views)) return undefined;
     if (missingCount > 0) return `lacks ${missingCount} of ${pluralize(this.#words, "word")}`;
-    // A run that dies out ends without waiting for the quiet period, and a stream has none.
-    return this.#done[index] || this.#hasDiedOut || this.#truth.stream ? undefined : "is not done";
+    // A run that dies out ends without waiting for the quiet period, and one without a winner has none.
+    return this.#done[index] || this.#hasDiedOut || !hasWinner(this.#truth)
+      ? undefined
+      : "is not done";
   }
 
   get #maySplit(): boolean {

@@ -92,7 +92,7 @@ export function showControls(settings: Settings, protocol: ProtocolChoice | unde
   for (const name of CONTROLS) {
     const control = find(`#${name}`);
     (control.closest("label") ?? control).hidden =
-      !isRevealed(name, settings) || !hasEffect(name, settings, protocol?.isObserved);
+      !isRevealed(name, settings) || !hasEffect(name, settings, protocol);
   }
 }
 

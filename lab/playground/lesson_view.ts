@@ -9,7 +9,11 @@ import type { GossipResult } from "../../lib/gossip/result.ts";
 import { CurveSketch } from "../../ui/web/curve_sketch.ts";
 import { type Html, html } from "../../ui/web/html.ts";
 import { coverageByAgeChart, observationCharts } from "../../ui/web/observation_charts.ts";
-import { describeDieOut, describeReading } from "../../lib/gossip/measurements.ts";
+import {
+  describeCoverage,
+  describeDieOut,
+  describeReading,
+} from "../../lib/gossip/measurements.ts";
 import { element, find } from "../../ui/web/client/dom.ts";
 import { convergedAtS, type Panel } from "../../ui/web/client/player.ts";
 import type { SimulatedRun } from "./simulator.ts";
@@ -75,17 +79,23 @@ export function resultAtS({ lesson }: Settings, results: readonly PlayedRun[]): 
   return Math.ceil(Math.max(...results.map(({ run }) => convergedAtS(run))) / ROUND_S) * ROUND_S;
 }
 
-function curvesOf({ name, outcome }: PlayedRun, previous?: GossipResult): Html | undefined {
-  const { observation, deliveries, payloadMessages } = outcome.result!;
-  if (observation) {
-    const previousSketch = previous?.observation && new CurveSketch(previous.observation);
-    return observationCharts(new CurveSketch(observation), observation.notes, previousSketch);
-  }
-  if (!deliveries) return undefined;
+function curvesOf({ name, run, outcome }: PlayedRun, previous?: GossipResult): Html | undefined {
+  const { observation, measurements, deliveries, payloadMessages } = outcome.result!;
+  const previousSketch = previous?.observation && new CurveSketch(previous.observation);
+  const observed =
+    observation &&
+    observationCharts(new CurveSketch(observation), observation.notes, previousSketch);
+  if (observed && measurements)
+    return html`${observed}
+      <p class="hint">
+        Coverage: ${describeCoverage(measurements, run.metadata.nodes.length).join(", ")}.
+      </p>`;
+  if (!deliveries) return observed;
   const sentences = describeDeliveries(deliveries).map(
     ([label, text]) => `${capitalize(label)}: ${text}. `,
   );
-  return html`<p class="hint">
+  return html`${observed}
+    <p class="hint">
       <strong>${name}</strong> ${sentences} ${payloadMessages === 0 && `Note: ${NO_WORD_SENT}.`}
     </p>
     <div class="curves">

@@ -24,13 +24,14 @@ import {
   chooseProtocol,
   fixedLengthMs,
   hasWinner,
+  hasWords,
   isAntiEntropy,
   PROTOCOL_INBOX_MAX,
   type ProtocolChoice,
+  protocolInStream,
   type ProtocolModule,
 } from "../../robots/protocols/choice.ts";
 import { DEFAULT_LATENCY } from "../../lib/gossip/network.ts";
-import { defaultCopies } from "../../robots/secret/distribute.ts";
 import { settingArguments, SETTINGS, type SettingValues } from "../../robots/settings.ts";
 import { shellCommand } from "../../ui/terminal/printable.ts";
 import { endMsMax } from "../simulator/limits.ts";
@@ -82,16 +83,19 @@ export function protocolOf(settings: Settings, module?: ProtocolModule): Protoco
 export function planOf(settings: Settings, protocol = protocolOf(settings)): PlaygroundPlan {
   const { seed, robots, loss, duplicate, delayMs, crash, crashAtMs } = settings;
   const effective = (name: keyof typeof LIMITS): number | undefined =>
-    hasEffect(name, settings, protocol.isObserved) ? settings[name] : undefined;
+    hasEffect(name, settings, protocol) ? settings[name] : undefined;
   const topology = topologyOf(settings);
-  const everyMs = protocol.isObserved ? undefined : publishEveryMsOf(settings) || undefined;
+  const usesWords = hasWords({ protocol });
+  const everyMs = (usesWords && publishEveryMsOf(settings)) || undefined;
+  if (everyMs && protocol.isObserved && "rounds" in settings.parameters)
+    throw new InvalidValueError("a stream sets the length of the run, so rounds has no effect");
   const base: RobotScenario = {
     ...DEFAULT_SCENARIO,
     seed,
     robots,
     words: effective("words") ?? 1,
     quietMs: effective("quietMs") ?? DEFAULT_SCENARIO.quietMs,
-    protocol,
+    protocol: everyMs ? protocolInStream(protocol) : protocol,
     network: { latency: DEFAULT_LATENCY },
     ...(!isAntiEntropy(protocol) && { inboxMax: PROTOCOL_INBOX_MAX }),
     ...(topology && { topology }),
@@ -116,8 +120,7 @@ export function planOf(settings: Settings, protocol = protocolOf(settings)): Pla
   const { survivors } = new PermanentCrashes({ rules }, base);
   const scenario = {
     ...base,
-    // The commands refuse --copies for a built-in protocol with an observer.
-    copies: protocol.isObserved && base.words > 1 ? defaultCopies(survivors) : 1,
+    copies: 1,
     plan: { rules },
     // Only a promise has a deadline, and faults would prevent that from applying.
     ...((rules.length > 0 || (hasWinner(base) && !protocol.promisesConvergence)) && {
@@ -133,7 +136,7 @@ export function planOf(settings: Settings, protocol = protocolOf(settings)): Pla
     seed,
     robots,
     words: effective("words"),
-    copies: protocol.isObserved ? undefined : 1,
+    copies: usesWords ? 1 : undefined,
     topology: topology && formatTopology(topology),
     publishEveryMs: everyMs,
     quietMs: effective("quietMs"),

@@ -11,7 +11,13 @@ import {
   TOPOLOGY_DEFAULTS,
   TOPOLOGY_NAMES,
 } from "../../lib/gossip/topology.ts";
-import { DEFAULT_PROTOCOL, needsStream, PROTOCOL_NAMES } from "../../robots/protocols/choice.ts";
+import {
+  DEFAULT_PROTOCOL,
+  hasWords,
+  needsStream,
+  type ProtocolChoice,
+  PROTOCOL_NAMES,
+} from "../../robots/protocols/choice.ts";
 
 export const TOPOLOGIES = TOPOLOGY_NAMES as readonly Settings["topology"][];
 
@@ -132,9 +138,9 @@ const PARAMETER_PREFIX = "protocol.";
 /**
  * Returns whether a setting affects the run, given the other settings.
  *
- * @param isObserved Whether the protocol has an observer, which is known only once it has loaded.
+ * @param choice The protocol, once it has loaded.
  */
-export function hasEffect(name: string, settings: Settings, isObserved = false): boolean {
+export function hasEffect(name: string, settings: Settings, choice?: ProtocolChoice): boolean {
   const { protocol, topology } = settings;
   if (name in PARAMETER_DEFAULTS)
     return topology !== "complete" && name in TOPOLOGY_DEFAULTS[topology];
@@ -148,11 +154,10 @@ export function hasEffect(name: string, settings: Settings, isObserved = false):
     case "crashAtMs":
       return settings.crash > 0;
     case "words":
-      return !isObserved || settings.isEditing;
     case "publishEveryMs":
-      return !isObserved;
+      return choice === undefined || hasWords({ protocol: choice });
     case "quietMs":
-      return !isObserved && publishEveryMsOf(settings) === 0;
+      return !choice?.isObserved && publishEveryMsOf(settings) === 0;
     default:
       return true;
   }

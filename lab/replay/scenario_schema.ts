@@ -40,6 +40,7 @@ const protocol = z.strictObject(
     parameters: z.record(z.string(), z.union([z.number(), z.boolean(), z.string()]), "an object"),
     promisesConvergence: z.boolean("true or false"),
     isObserved: z.literal(true).exactOptional(),
+    spreadsWords: z.literal(true).exactOptional(),
     isOverlay: z.literal(true).exactOptional(),
     sha256: z.string().exactOptional(),
   },
@@ -151,10 +152,6 @@ export const robotScenario = z
     },
     "an object",
   )
-  .refine((scenario) => !(scenario.stream && scenario.protocol.isObserved), {
-    path: ["stream"],
-    error: "absent if the protocol has an observer",
-  })
   .refine(({ copies, robots }) => copies <= robots, {
     path: ["copies"],
     error: "at most the number of robots",

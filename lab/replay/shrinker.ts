@@ -146,13 +146,15 @@ class RobotTrials {
     yield* this.#simplifySettings();
     if (this.#best.heal !== false) yield* this.#simplifyRules();
     yield* this.#lowerRounds(1);
+    yield* this.#shortenStream();
   }
 
   /** Shortens an observed run to a multiple of the time until its violation. */
   *#lowerRounds(factor: number): Trials<RobotScenario> {
-    const { protocol, gossipMs } = this.#best;
+    const { protocol, gossipMs, stream } = this.#best;
+    if (stream) return;
     const rounds = factor * Math.max(1, Math.ceil(this.#failing().violation.atMs / gossipMs));
-    if (rounds < lastObservedRound(protocol))
+    if (rounds < lastObservedRound(this.#best))
       yield { ...this.#best, protocol: withParameters(protocol, { rounds }) };
   }
 

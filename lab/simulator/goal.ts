@@ -1,10 +1,16 @@
 /**
- * The contract between the event loop and the rules that end a run. secret_goal.ts waits for a
- * winner, and observer_goal.ts and stream_goal.ts measure the run until its end.
+ * The contract between the event loop and the rules that end a run, and what those rules share.
+ * secret_goal.ts waits for a winner, and observer_goal.ts and stream_goal.ts measure the run until its end.
  *
  * @module
  */
-import type { GossipTimeline, TimelineSample } from "../../lib/gossip/measurements.ts";
+import {
+  type GossipTimeline,
+  measure,
+  type MeasuredRun,
+  type Reading,
+  type TimelineSample,
+} from "../../lib/gossip/measurements.ts";
 import type { ObservedRound } from "../../lib/gossip/observation.ts";
 import type { GossipResult, GossipTotals } from "../../lib/gossip/result.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
@@ -101,4 +107,91 @@ export interface RunGoal {
   onLastPermanentCrash?(): void;
   /** Erases the winner key, and returns whether there was one. */
   forgetWinner?(): boolean;
+}
+
+/** Flags of a robot that has the whole secret now, and of one that has had it at any time. */
+const HAS_SECRET = 1;
+const HAD_SECRET = 2;
+
+/** Follows which survivors have the whole secret, and records their number in the timeline. */
+export class SecretHolders {
+  readonly #world: WorldState;
+  readonly #options: GoalOptions;
+  readonly #flags: Uint8Array;
+  #count = 0;
+
+  constructor(world: WorldState, options: GoalOptions) {
+    this.#world = world;
+    this.#options = options;
+    this.#flags = new Uint8Array(options.scenario.robots);
+  }
+
+  get count(): number {
+    return this.#count;
+  }
+
+  /** Records that a survivor has the whole secret, and returns whether that is a change. */
+  add(robot: number): boolean {
+    if (this.#flags[robot]! & HAS_SECRET) return false;
+    this.#flags[robot] = HAS_SECRET | HAD_SECRET;
+    this.#change(1);
+    return true;
+  }
+
+  /** Records that a robot has exited, and returns whether it had the whole secret. */
+  remove(robot: number): boolean {
+    if (!(this.#flags[robot]! & HAS_SECRET)) return false;
+    this.#flags[robot] = HAD_SECRET;
+    this.#change(-1);
+    return true;
+  }
+
+  /** Returns the facts about the run so far that its measurements need besides the timeline. */
+  measuredRun(isFinal: boolean): MeasuredRun {
+    const { scenario, population } = this.#options;
+    const { survivors } = population.crashes;
+    const robotsEverComplete = this.#flags.filter((flags) => flags !== 0).length;
+    return {
+      robots: survivors,
+      robotsEverComplete,
+      delivered: robotsEverComplete === survivors ? 1 : population.delivered(),
+      gossipMs: scenario.gossipMs,
+      startedAtMs: 0,
+      isFinal,
+      hasTicks: population.runner?.hasTicks,
+    };
+  }
+
+  #change(count: number): void {
+    this.#count += count;
+    this.#world.sample().complete += count;
+  }
+}
+
+/** Returns the survivors' ticks and costs until now. */
+export function totalsOf(world: WorldState, { scenario, population }: GoalOptions): Reading {
+  const { end } = measure(world.timeline.samples, {
+    robots: population.crashes.survivors,
+    robotsEverComplete: 0,
+    delivered: null,
+    gossipMs: scenario.gossipMs,
+    startedAtMs: 0,
+  });
+  return { ...end, timeMs: Math.round(world.nowUs / 1000) };
+}
+
+/** Tells the protocol's activity that a robot of a run without a winner has exited. */
+export function recordExit(world: WorldState, { scenario }: GoalOptions, robot: number): void {
+  // Under endless outages, some robot is always down, which must not count as gossip under way.
+  world.activity?.leave(robot, world.hasEndlessOutages && !scenario.protocol.promisesConvergence);
+}
+
+/** Checks whether robots will send no more than upkeep, even if they restart. */
+export function hasGossipStopped(world: WorldState, { population }: GoalOptions): boolean {
+  const { activity, medium, hasEndlessOutages, processes, startOrder } = world;
+  const { runner, crashes } = population;
+  if (runner === undefined || !activity!.areAllIdle) return false;
+  const isDown = (robot: number): boolean => crashes.survives(robot) && !processes.isAlive(robot);
+  if (hasEndlessOutages && (runner.gossipsOnRestart ?? startOrder.some(isDown))) return false;
+  return medium.inFlight.names().every((name) => runner.isUpkeep(name));
 }

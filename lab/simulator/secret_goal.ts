@@ -9,17 +9,19 @@ import { coverageTimes, type DieOut, measure } from "../../lib/gossip/measuremen
 import type { RunEnding } from "../../lib/gossip/result.ts";
 import { SPLIT_ROUNDS_MAX } from "../../robots/protocols/choice.ts";
 import { EVENT, LOOKAHEAD_US } from "./events.ts";
-import type { GoalOptions, GoalOutcome, RunGoal, WorldState } from "./goal.ts";
+import {
+  type GoalOptions,
+  type GoalOutcome,
+  type RunGoal,
+  SecretHolders,
+  type WorldState,
+} from "./goal.ts";
 import { ResultPublishing } from "./result_publishing.ts";
 import { WHEEL_US_MAX } from "./timing_wheel.ts";
 import { describeCongestion } from "../../lib/gossip/network.ts";
 
 /** Virtual time kept free after the last event for scheduling retries, which wait 200 ms. */
 const END_MARGIN_US = 1_000_000;
-
-/** Flags of a robot that has the whole secret now, and of one that has had it at any time. */
-const HAS_SECRET = 1;
-const HAD_SECRET = 2;
 
 export class SecretGoal implements RunGoal {
   readonly #world: WorldState;
@@ -39,9 +41,7 @@ export class SecretGoal implements RunGoal {
   readonly #complete: Uint8Array;
   readonly #done: Uint8Array;
   /** Unlike `#complete`, this does not wait for a robot's first tick if its share is the secret. */
-  readonly #secretFlags: Uint8Array;
-  /** Number of robots that have the flag `HAS_SECRET`. */
-  #holderCount = 0;
+  readonly #holders: SecretHolders;
   /** The fraction of the robots at which the run stops early, or infinity if it must not. */
   readonly #targetCoverage: number;
   /**
@@ -75,7 +75,7 @@ export class SecretGoal implements RunGoal {
       : Infinity;
     this.#complete = new Uint8Array(scenario.robots);
     this.#done = new Uint8Array(scenario.robots);
-    this.#secretFlags = new Uint8Array(scenario.robots);
+    this.#holders = new SecretHolders(world, options);
     this.#publishing = new ResultPublishing({
       population,
       wheel,
@@ -139,21 +139,11 @@ export class SecretGoal implements RunGoal {
   }
 
   finish(): GoalOutcome {
-    const { scenario, population, untilCoverage } = this.#options;
+    const { untilCoverage } = this.#options;
     this.#runFinalChecks();
     const { samples } = this.#world.timeline;
-    const { survivors } = this.#crashes;
-    const robotsEverComplete = this.#secretFlags.filter((flags) => flags !== 0).length;
     const hasStopped = this.#world.activity?.hasStopped ?? false;
-    const run = {
-      robots: survivors,
-      robotsEverComplete,
-      delivered: robotsEverComplete === survivors ? 1 : population.delivered(),
-      gossipMs: scenario.gossipMs,
-      startedAtMs: 0,
-      isFinal: hasStopped || this.#dieOut !== undefined,
-      hasTicks: population.runner?.hasTicks,
-    };
+    const run = this.#holders.measuredRun(hasStopped || this.#dieOut !== undefined);
     const measurements = measure(samples, run);
     return {
       rounds: this.#hasConverged ? measurements.all?.rounds : undefined,
@@ -169,11 +159,10 @@ export class SecretGoal implements RunGoal {
   }
 
   onExit(robot: number): void {
-    if (this.#secretFlags[robot]! & HAS_SECRET) this.#addHolders(-1);
+    if (this.#holders.remove(robot)) this.#checkTarget();
     this.#world.activity?.leave(robot, this.#stopsDespiteOutages);
     if (!this.#crashes.survives(robot)) return;
     if (!this.#stopsDespiteOutages) this.#dieOut = undefined;
-    this.#secretFlags[robot]! &= HAD_SECRET;
     this.#completeCount -= this.#complete[robot]!;
     this.#doneCount -= this.#done[robot]!;
     this.#complete[robot] = 0;
@@ -191,12 +180,12 @@ export class SecretGoal implements RunGoal {
     const { population } = this.#options;
     if (this.#dieOut === undefined)
       this.#dieOut =
-        this.#holderCount < this.#crashes.survivors
+        this.#holders.count < this.#crashes.survivors
           ? population.coverage(this.#hasEndlessOutages)
           : null;
     if (this.#awaitsFaults) return;
     if (this.#hasBrokenPromise) this.#finished = true;
-    else this.#finished ||= this.#publishing.finishedCount === this.#holderCount;
+    else this.#finished ||= this.#publishing.finishedCount === this.#holders.count;
   }
 
   onConverged(robot: number): void {
@@ -242,7 +231,7 @@ export class SecretGoal implements RunGoal {
 
   /** Whether the robots have converged, and no later crash has left one without the secret. */
   get #hasConverged(): boolean {
-    if (this.#isAtTarget) return this.#holderCount === this.#crashes.survivors;
+    if (this.#isAtTarget) return this.#holders.count === this.#crashes.survivors;
     if (this.#stopsDespiteOutages) return this.#dieOut === null;
     return this.#convergedUs !== undefined;
   }
@@ -273,7 +262,7 @@ export class SecretGoal implements RunGoal {
   }
 
   get #isAtTarget(): boolean {
-    return this.#holderCount / this.#crashes.survivors >= this.#targetCoverage;
+    return this.#holders.count / this.#crashes.survivors >= this.#targetCoverage;
   }
 
   get #lastChangeMs(): number {
@@ -312,15 +301,11 @@ export class SecretGoal implements RunGoal {
   }
 
   #recordCompletion(robot: number): void {
-    if (!(this.#secretFlags[robot]! & HAS_SECRET)) this.#addHolders(1);
-    this.#secretFlags[robot] = HAS_SECRET | HAD_SECRET;
+    if (this.#holders.add(robot)) this.#checkTarget();
   }
 
-  #addHolders(count: number): void {
-    this.#holderCount += count;
-    const sample = this.#world.sample();
-    sample.complete += count;
-    this.#stopAfterMs = this.#isAtTarget ? sample.atMs : Infinity;
+  #checkTarget(): void {
+    this.#stopAfterMs = this.#isAtTarget ? this.#world.sample().atMs : Infinity;
   }
 
   #deadlineUs(): number {
@@ -365,9 +350,9 @@ export class SecretGoal implements RunGoal {
   #checkComponents(): void {
     const { population, scenario, wheel } = this.#options;
     wheel.schedule(this.#world.nowUs + this.#gossipUs, EVENT.checkComponents, 0, 0);
-    if (this.#awaitsFaults || this.#holderCount === this.#crashes.survivors) return;
+    if (this.#awaitsFaults || this.#holders.count === this.#crashes.survivors) return;
     const { winner, finishedCount } = this.#publishing;
-    const awaitsWinner = winner === undefined && finishedCount < this.#holderCount;
+    const awaitsWinner = winner === undefined && finishedCount < this.#holders.count;
     if (awaitsWinner || !population.haveComponentsConverged(this.#hasEndlessOutages)) return;
     if (!scenario.protocol.promisesConvergence) {
       if (this.#world.activity!.areAllIdle || (this.#splitRounds += 1) <= SPLIT_ROUNDS_MAX) return;

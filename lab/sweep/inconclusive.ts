@@ -67,11 +67,15 @@ export function describeIdleRules(plan: FaultPlan, tally: Tally): string | undef
   return `a requested fault never fired: ${idle.map(describeRule).join("; ")}`;
 }
 
-function checkMeasuredRuns({ protocol, plan }: RobotScenario, tally: Tally): string | undefined {
+function checkMeasuredRuns(scenario: RobotScenario, tally: Tally): string | undefined {
+  const { protocol, plan, stream } = scenario;
   const timedOut = tally.resultSums.endings["timed-out"];
   if (!timedOut) return describeIdleRules(plan, tally);
-  const rounds = lastObservedRound(protocol);
-  return `in ${pluralize(timedOut, "run")}, the observer was not done after ${pluralize(rounds, "round")}; allow more, as in ${roundsOption(protocol, 2 * rounds)}`;
+  const rounds = lastObservedRound(scenario);
+  const advice = stream
+    ? "raise --cool-down"
+    : `allow more, as in ${roundsOption(protocol, 2 * rounds)}`;
+  return `in ${pluralize(timedOut, "run")}, the observer was not done after ${pluralize(rounds, "round")}; ${advice}`;
 }
 
 /** Names the limit that ended a run without a violation, and the way past it. */

@@ -55,7 +55,7 @@ export function robotTarget(
   };
 }
 
-export function describeSize(scenario: RobotScenario): string {
+export function describeSize(scenario: RobotScenario, { showsRounds = true } = {}): string {
   const { robots, words, fileBytes, protocol, plan, skippedTicks = [] } = scenario;
   const secret = fileBytes
     ? `${pluralize(words, "chunk")} of a file of ${pluralize(fileBytes, "byte")}`
@@ -63,7 +63,9 @@ export function describeSize(scenario: RobotScenario): string {
   const parts = [
     pluralize(robots, "robot"),
     ...(hasWords(scenario) ? [secret] : []),
-    ...(protocol.isObserved ? [pluralize(lastObservedRound(protocol), "round")] : []),
+    ...(protocol.isObserved && showsRounds
+      ? [pluralize(lastObservedRound(scenario), "round")]
+      : []),
     pluralize(plan.rules.length, "fault rule"),
   ];
   if (skippedTicks.length > 0) parts.push(`${pluralize(skippedTicks.length, "tick")} skipped`);

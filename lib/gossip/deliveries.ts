@@ -5,7 +5,12 @@
  * @module
  */
 import { formatDuration, formatThousands, pluralize } from "../format.ts";
-import { type Reading, samplePeriodMs, type TimelineSample } from "./measurements.ts";
+import {
+  type MeasuredRun,
+  type Reading,
+  samplePeriodMs,
+  type TimelineSample,
+} from "./measurements.ts";
 
 /** The times at which words are published, one after another. */
 export interface WordStream {
@@ -44,6 +49,8 @@ export interface DeliveryMeasurements {
    * costs are those so far.
    */
   readonly isCutOff: boolean;
+  /** Present if an observer or a violation has ended the run before the end of the cool-down. */
+  readonly hasEndedEarly?: true;
   /** Number of words without any delivery, such as those whose publisher stayed down. */
   readonly undeliveredWords: number;
   /** The median latency. A missing delivery is infinitely late, so this is null if half are missing. */
@@ -100,7 +107,7 @@ export class DeliveryTally {
   /** Number of deliveries if every survivor gets every word. */
   readonly expected: number;
   readonly #options: DeliveryTallyOptions;
-  readonly #endMs: number;
+  #endMs: number;
   /** One row for each word, which keeps the entries in use together. A missing one is infinite. */
   readonly #latenciesMs: Float64Array;
   /** Whether each word has had a delivery. */
@@ -154,6 +161,34 @@ export class DeliveryTally {
     if (latencyMs < earlierMs) this.#latenciesMs[at] = latencyMs;
   }
 
+  /** Ends the run earlier than planned, and forgets the deliveries after that time since time zero. */
+  endAt(endMs: number): void {
+    if (endMs >= this.#endMs) return;
+    const { stream, robots } = this.#options;
+    this.#endMs = endMs;
+    this.#count = 0;
+    this.#isDelivered.fill(0);
+    this.#latenciesMs.forEach((latencyMs, at) => {
+      if (latencyMs === OWN_WORD) return;
+      const word = Math.floor(at / robots);
+      if (publishAtMs(stream, word) + latencyMs > endMs) this.#latenciesMs[at] = Infinity;
+      if (this.#latenciesMs[at] === Infinity) return;
+      this.#count += 1;
+      this.#isDelivered[word] = 1;
+    });
+  }
+
+  /** Returns how far the words have spread. Unlike deliveries, this includes the robots' own words. */
+  coverage(): Pick<MeasuredRun, "robotsEverComplete" | "delivered"> {
+    const { robots, wordCount, crashes } = this.#options;
+    const counts = new Int32Array(robots);
+    this.#latenciesMs.forEach((ms, at) => (counts[at % robots]! += Number(ms !== Infinity)));
+    return {
+      robotsEverComplete: counts.filter((count) => count === wordCount).length,
+      delivered: counts.reduce((sum, count) => sum + count, 0) / (crashes.survivors * wordCount),
+    };
+  }
+
   /**
    * Checks whether every delivery that is possible has happened.
    *
@@ -180,7 +215,9 @@ export class DeliveryTally {
     const { isCutOff } = work;
     const mayDeliverMore = isCutOff && count < expected;
     // A delivery that is still to come takes longer than the cool-down, so it can move a later percentile.
-    const knownMsMax = mayDeliverMore ? this.#options.stream.coolDownMs : Infinity;
+    const { stream, wordCount } = this.#options;
+    const coolDownMs = this.#endMs - publishAtMs(stream, wordCount - 1);
+    const knownMsMax = mayDeliverMore ? coolDownMs : Infinity;
     const sorted = this.#latenciesMs.toSorted();
     const first = sorted.lastIndexOf(OWN_WORD) + 1;
     const coverageMs: number[] = [];
@@ -196,6 +233,7 @@ export class DeliveryTally {
       count,
       delivered: count === expected ? 1 : count / expected,
       isCutOff,
+      ...(this.#endMs < streamEndMs(stream, wordCount) && { hasEndedEarly: true }),
       undeliveredWords: this.undeliveredWords,
       p50Ms: coverageMs[P50_INDEX] ?? null,
       p99Ms: coverageMs[P99_INDEX] ?? null,
@@ -208,10 +246,13 @@ export class DeliveryTally {
 
   #costsOf({ bytes, samples, lastGossipMs }: StreamWork): { bytes: number; duplicates: number } {
     const { stream, robots } = this.#options;
-    const untilMs = this.#latenciesMs.reduce((lastMs, latencyMs, at) => {
-      if (latencyMs === Infinity) return lastMs;
-      return Math.max(lastMs, publishAtMs(stream, Math.floor(at / robots)) + latencyMs);
-    }, lastGossipMs);
+    const untilMs = this.#latenciesMs.reduce(
+      (lastMs, latencyMs, at) => {
+        if (latencyMs === Infinity) return lastMs;
+        return Math.max(lastMs, publishAtMs(stream, Math.floor(at / robots)) + latencyMs);
+      },
+      Math.min(lastGossipMs, this.#endMs),
+    );
     const costs = { bytes, duplicates: 0 };
     for (const sample of samples) {
       if (sample.atMs - samplePeriodMs(sample.atMs) >= untilMs) costs.bytes -= sample.bytes;
@@ -252,10 +293,12 @@ export const NO_WORD_SENT =
 /** Says which figures of a stream depend on where it ended, or returns `undefined` if none does. */
 export function describeCutOff({
   isCutOff,
+  hasEndedEarly,
   delivered,
-}: Pick<DeliveryMeasurements, "isCutOff" | "delivered">): string | undefined {
+}: Pick<DeliveryMeasurements, "isCutOff" | "hasEndedEarly" | "delivered">): string | undefined {
   if (!isCutOff) return undefined;
   const bounds = delivered < 1 ? "delivered is a lower bound" : "the costs are not final";
+  if (hasEndedEarly) return `the run ended early, while gossip was still under way, so ${bounds}`;
   return `gossip was still under way at the end, so ${bounds}; raise --cool-down (a protocol file with onTick also needs isIdle)`;
 }
 

@@ -9,6 +9,8 @@ import type { RunDescription, RunStore } from "../redis/run_store.ts";
 import type { AgreementChecksum } from "./agreement.ts";
 import type { EventReporter, RobotReporter } from "./event_reporter.ts";
 import type { Graph } from "../../lib/gossip/topology.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { countsDeliveries } from "../protocols/choice.ts";
 import type { ProtocolRunner } from "../protocols/runner.ts";
 import type { RunCrashes } from "../redis/run_crashes.ts";
 
@@ -52,12 +54,19 @@ export function recordMessageWait(
     reporter.waits.messages.add(waitMs, count);
 }
 
-/** Records that a message of a stream is sent, due or received at the given time since time zero. */
+/** Records that a message is sent, due or received at the given time since time zero. */
 export function recordGossip(
   { run, runner, reporter }: GroupContext,
   { name }: { readonly name?: string | undefined },
   atMs: number,
 ): void {
-  if (run.config.stream && !runner?.isUpkeep(name))
+  if (countsDeliveries(run.config) && !runner?.isUpkeep(name))
     reporter.gossipUntilMs = Math.max(reporter.gossipUntilMs, atMs);
+}
+
+/** Records that gossip was still under way when the process stopped. */
+export function recordGossipUnderWay({ reporter }: GroupContext): void {
+  reporter.gossipUntilMs = Number.MAX_VALUE;
+  // A process reports its work only if it has a sample.
+  reporter.timeline.at(monotonicNowMs());
 }

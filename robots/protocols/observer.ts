@@ -5,6 +5,7 @@
  * @module
  */
 import { formatThousands, pluralize, quote } from "../../lib/format.ts";
+import { describeStreamEnd, publishAtMs } from "../../lib/gossip/deliveries.ts";
 import {
   CURVE_COLUMNS,
   type ObservedRound,
@@ -16,9 +17,13 @@ import { listSettings, settingColumn } from "../settings.ts";
 import {
   describeProtocolException,
   evaluateProtocol,
+  hasSpread,
   nextObservedRound,
-  type ProtocolChoice,
+  observedAtMs,
   type ProtocolModule,
+  runningProtocol,
+  type RunSchedule,
+  wordCountOf,
 } from "./choice.ts";
 import type { ProtocolObserver } from "./mod.ts";
 import { ProtocolError } from "./runner.ts";
@@ -31,6 +36,14 @@ export const RESERVED_NAMES: ReadonlySet<string> = new Set([
   ..."uploads_dropped uploads_backlog uploads_saturated".split(" "),
   ..."rounds messages_per_robot bytes_per_robot".split(" "),
 ]);
+
+/** The further columns of a run whose words exist at time zero, and those of a stream. */
+export const SPREAD_NAMES: readonly string[] = [
+  ..."residue delivered reached_all redundant_words_per_robot traffic".split(" "),
+  ...[50, 90, 99, 100].flatMap((percent) => [`p${percent}_rounds`, `p${percent}_time_ms`]),
+];
+export const STREAM_NAMES: readonly string[] =
+  "delivered p50_latency_ms p99_latency_ms duplicates_per_delivery bytes_per_delivery".split(" ");
 
 /** An experiment has such a column for each parameter that it varies. */
 const PARAMETER_COLUMN = /^(protocol|topology)_/;
@@ -45,11 +58,9 @@ const NAMES_MAX = 32;
 const TEXT_CHARACTERS_MAX = 300;
 
 export interface ObserverRunnerOptions {
-  readonly choice: ProtocolChoice;
+  readonly run: RunSchedule & { readonly robots: number };
   /** The file, unless the protocol is built in. */
   readonly module?: ProtocolModule | undefined;
-  readonly robots: number;
-  readonly gossipMs: number;
   /** The time by which all planned faults have started, or 0. `done` counts only after it. */
   readonly lastFaultMs: number;
 }
@@ -66,7 +77,8 @@ export class ObserverRunner {
   #note: string | undefined;
   /** Whether the observer has ever returned `done: false`, and so waits for something. */
   #hasGoal = false;
-  #wasDoneBeforeFault = false;
+  /** The event for which the run has last waited although the observer was done. */
+  #awaited: string | undefined;
 
   /** Runs none of the protocol's code. Only {@linkcode observe} does. */
   constructor(options: ObserverRunnerOptions) {
@@ -91,8 +103,8 @@ export class ObserverRunner {
   /** The observer's part of the result so far. */
   get observation(): Omit<RunObservation, "survivors" | "totals"> {
     const notes = this.#note === undefined ? [] : [this.#note];
-    if (this.#wasDoneBeforeFault)
-      notes.push("the observer was done before a planned fault, so the run went on");
+    if (this.#awaited !== undefined)
+      notes.push(`the observer was done before ${this.#awaited}, so the run went on`);
     const values = this.#curve.at(-1)?.values ?? {};
     return { names: [...this.#names.keys()], values, curve: this.#curve, notes };
   }
@@ -106,9 +118,9 @@ export class ObserverRunner {
    * @throws ProtocolError if the observer throws, or returns something invalid.
    */
   observe(reports: Map<number, unknown>, missingReports = 0): ObservedRound {
-    const { choice, module, gossipMs } = this.#options;
+    const { run, module } = this.#options;
     const round = this.#nextRound!;
-    const row = { round, timeMs: round * gossipMs, robotsUp: reports.size, missingReports };
+    const row = { round, timeMs: observedAtMs(run, round), robotsUp: reports.size, missingReports };
     try {
       const { done, violation, note, ...numbers } = this.#call(reports, round, row.timeMs);
       if (done !== undefined && typeof done !== "boolean")
@@ -122,9 +134,11 @@ export class ObserverRunner {
       this.#ending = ending;
     } catch (error) {
       const reason = describeProtocolException(error, module);
-      throw new ProtocolError(`the observer of ${choice.name} failed in round ${round}: ${reason}`);
+      throw new ProtocolError(
+        `the observer of ${run.protocol.name} failed in round ${round}: ${reason}`,
+      );
     }
-    this.#nextRound = this.#ending ? undefined : nextObservedRound(choice, round);
+    this.#nextRound = this.#ending ? undefined : nextObservedRound(run, round);
     return this.#curve.at(-1)!;
   }
 
@@ -138,13 +152,14 @@ export class ObserverRunner {
   }
 
   #createObserver(): ProtocolObserver {
-    const { choice, module, robots } = this.#options;
+    const { run, module } = this.#options;
+    const choice = runningProtocol(run);
     const rule =
       "observe(robotCount, parameters) must return a function, as in observe: () => (reports) => ({ up: reports.size })";
     let observer: unknown;
     try {
       // The file is evaluated again, so that the observer shares no variable with a robot.
-      observer = evaluateProtocol(choice, module).observe!(robots, { ...choice.parameters });
+      observer = evaluateProtocol(choice, module).observe!(run.robots, { ...choice.parameters });
     } catch (error) {
       // This happens if `observe` takes the number of robots for the reports.
       if (error instanceof TypeError) error.message = `${rule}, but it threw: ${error.message}`;
@@ -162,17 +177,29 @@ export class ObserverRunner {
       const reason = `the observer found a violation in ${roundText}${mark}: ${this.#violation}`;
       return { kind: "failed", reason };
     }
-    const { choice, lastFaultMs } = this.#options;
-    const isLast = nextObservedRound(choice, round) === undefined;
-    const awaitsFault = lastFaultMs > 0 && timeMs <= lastFaultMs;
-    if (isDone && (isLast || (!awaitsFault && missingReports === 0)))
+    const { run } = this.#options;
+    const isLast = nextObservedRound(run, round) === undefined;
+    const awaited = this.#eventAfter(timeMs);
+    if (isDone && (isLast || (awaited === undefined && missingReports === 0)))
       return { kind: "measured", reason: `the observer was done in ${roundText}` };
-    this.#wasDoneBeforeFault ||= isDone && awaitsFault;
+    if (isDone) this.#awaited = awaited ?? this.#awaited;
     if (!isLast) return undefined;
     const rounds = pluralize(round, "round");
-    if (!this.#hasGoal) return { kind: "measured", reason: `observed for ${rounds}` };
-    const reason = `the observer was not done after ${rounds}; the protocol's parameter rounds sets that limit`;
+    if (!this.#hasGoal) {
+      const reason = run.stream ? describeStreamEnd(run.stream) : `observed for ${rounds}`;
+      return { kind: "measured", reason };
+    }
+    const limit = run.stream ? "--cool-down" : "the protocol's parameter rounds";
+    const reason = `the observer was not done after ${rounds}; ${limit} sets that limit`;
     return { kind: "timed-out", reason };
+  }
+
+  /** Names a planned event that is still to come, and that an early success must not skip. */
+  #eventAfter(timeMs: number): string | undefined {
+    const { run, lastFaultMs } = this.#options;
+    if (lastFaultMs > 0 && timeMs <= lastFaultMs) return "a planned fault";
+    const lastWordMs = run.stream ? publishAtMs(run.stream, wordCountOf(run) - 1) : -Infinity;
+    return timeMs <= lastWordMs ? "the last word was published" : undefined;
   }
 
   #checkValues(numbers: Record<string, unknown>, isFinal: boolean): ObservedRound["values"] {
@@ -205,6 +232,9 @@ export class ObserverRunner {
       throw new Error(`the name ${name} is a property of every object; choose another`);
     if (RESERVED_NAMES.has(name) || PARAMETER_COLUMN.test(name))
       throw new Error(`the name ${name} is reserved for a column of the results; choose another`);
+    const { run } = this.#options;
+    if (run.stream ? STREAM_NAMES.includes(name) : hasSpread(run) && SPREAD_NAMES.includes(name))
+      throw new Error(`the name ${name} is taken by a measurement of the words; choose another`);
     if (this.#names.size === NAMES_MAX)
       throw new Error(`it returns more than ${NAMES_MAX} names, such as ${name}`);
     this.#names.set(name, false);

@@ -7,7 +7,12 @@
 import { numberOf } from "../../../lib/ids.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import { sleep } from "../../../lib/platform/deadline.ts";
-import { lastObservedRound, nextObservedRound } from "../../protocols/choice.ts";
+import {
+  fixedLengthMs,
+  lastObservedRound,
+  nextObservedRound,
+  observedAtMs,
+} from "../../protocols/choice.ts";
 import { ignoreOutage } from "../../redis/errors.ts";
 import {
   pieceBytes,
@@ -61,9 +66,11 @@ export class RoundReporter implements Part {
 
   start(upSinceMs: number): void {
     if (this.#isClosed) return;
-    const { protocol, gossipMs } = this.#context.run.config;
-    this.#nextRound = upSinceMs === 0 ? 0 : nextObservedRound(protocol, upSinceMs / gossipMs);
-    this.#firstRound = this.#nextRound ?? lastObservedRound(protocol) + 1;
+    const { config } = this.#context.run;
+    if (upSinceMs === 0) this.#nextRound = 0;
+    else if (upSinceMs < fixedLengthMs(config)!)
+      this.#nextRound = nextObservedRound(config, upSinceMs / config.gossipMs);
+    this.#firstRound = this.#nextRound ?? lastObservedRound(config) + 1;
     if (this.#nextRound !== undefined) return this.#schedule();
     // An empty round after the last one tells the coordinator not to wait for this process.
     this.#enqueue(this.#firstRound, ["{}"], false);
@@ -88,7 +95,7 @@ export class RoundReporter implements Part {
     const dueAtMs = Math.max(this.#timeOf(this.#nextRound), this.#restUntilMs);
     const nowMs = monotonicNowMs();
     if (nowMs < dueAtMs) return;
-    const { protocol, gossipMs } = this.#context.run.config;
+    const { config } = this.#context.run;
     const pieces = encodeReports(this.#members.robots, dueAtMs);
     // A report that throws ends the run.
     if (this.#isClosed) return;
@@ -99,25 +106,28 @@ export class RoundReporter implements Part {
     for (
       ;
       round !== undefined && this.#timeOf(round) <= nowMs;
-      round = nextObservedRound(protocol, round)
+      round = nextObservedRound(config, round)
     ) {
       const atMs = this.#timeOf(round);
       // Round 0 precedes all gossip, however long the robots take to start. Gossip goes on during a
       // rest, so after half an interval, the reports resemble those of the next round.
-      const isLate = (round > 0 && ageMs > LATE_MS_MAX) || dueAtMs - atMs > gossipMs / 2;
+      const isLate = (round > 0 && ageMs > LATE_MS_MAX) || dueAtMs - atMs > config.gossipMs / 2;
       this.#enqueue(round, pieces, isLate);
     }
     this.#nextRound = round;
     const endMs = monotonicNowMs();
     // Round 0 is slow only because it starts the robots and runs cold code, which happens once.
-    if (!isStart) this.#restUntilMs = endMs + Math.min(endMs - nowMs, LATE_MS_MAX);
+    const restMs = isStart ? 0 : Math.min(endMs - nowMs, LATE_MS_MAX);
+    // A stream stops the robots at the time of the last round, so that round cannot wait.
+    if (restMs > 0)
+      this.#restUntilMs = Math.min(endMs + restMs, this.#timeOf(lastObservedRound(config)));
     // After the last round, further gossip could change no result.
     if (round === undefined) this.#members.close();
   }
 
   #timeOf(round: number): number {
     const { startedAtMs, config } = this.#context.run;
-    return startedAtMs + round * config.gossipMs;
+    return startedAtMs + observedAtMs(config, round);
   }
 
   #schedule(): void {

@@ -1,21 +1,14 @@
 /**
  * The part that runs a stream of words (`--publish-every`). It withholds the robots' shares, publishes
- * each word when it is due, records the deliveries, and stops the robots at the end of the cool-down.
+ * each word when it is due, and stops the robots at the end of the cool-down.
  *
  * @module
  */
-import type { FaultPlan } from "../../../lib/faults/plan.ts";
-import {
-  encodeReceipt,
-  publishAtMs,
-  streamEndMs,
-  type WordStream,
-} from "../../../lib/gossip/deliveries.ts";
-import { numberOf, type RobotId } from "../../../lib/ids.ts";
+import { publishAtMs, streamEndMs, type WordStream } from "../../../lib/gossip/deliveries.ts";
+import type { RobotId } from "../../../lib/ids.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
-import { hasEndlessKills } from "../../redis/idle_waves.ts";
 import type { Word } from "../../secret/secret_replica.ts";
-import type { GroupContext } from "../context.ts";
+import { type GroupContext, recordGossipUnderWay } from "../context.ts";
 import type { GroupMembers } from "../group_members.ts";
 import type { Part } from "../part.ts";
 import type { RobotInstance } from "../robot_instance.ts";
@@ -38,7 +31,6 @@ export class StreamPublisher implements Part {
   #schedule: { readonly atMs: number; readonly id: RobotId }[] = [];
   /** The time since time zero at which this process began to follow the schedule. */
   #startMs = 0;
-  #hasEndlessKills = false;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(context: GroupContext, members: GroupMembers, stream: WordStream) {
@@ -79,26 +71,11 @@ export class StreamPublisher implements Part {
     this.#publishDue(id, this.#elapsedMs());
   }
 
-  onDelivered({ id, survives }: RobotInstance, words: readonly Word[], atMs: number): void {
-    if (!survives) return;
-    for (const { index } of words)
-      this.#context.reporter.receipts.push(...encodeReceipt(numberOf(id) - 1, index, atMs));
-  }
-
-  async poll(plan: FaultPlan): Promise<void> {
-    this.#hasEndlessKills = hasEndlessKills(this.#context.run.config, plan);
-  }
-
-  /** Tells the coordinator if gossip is still under way in this process. */
+  /** Tells the coordinator if words have yet to be published. */
   close(): void {
     clearTimeout(this.#timer);
-    const hasWordsLeft = [...this.#sources.values()].some(({ withheld }) => withheld.length > 0);
-    const { reporter, runner } = this.#context;
-    const canRevive = this.#hasEndlessKills && runner?.gossipsOnRestart;
-    if (this.#members.wasIdle && !hasWordsLeft && !canRevive) return;
-    reporter.gossipUntilMs = Number.MAX_VALUE;
-    // A process reports its work only if it has a sample.
-    reporter.timeline.at(monotonicNowMs());
+    if ([...this.#sources.values()].some(({ withheld }) => withheld.length > 0))
+      recordGossipUnderWay(this.#context);
   }
 
   /** Returns the true time since time zero. Latencies are measured against it, so no fault skews it. */

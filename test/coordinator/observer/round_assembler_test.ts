@@ -9,7 +9,7 @@ const R1 = robotName(0);
 
 /** Creates an assembler for one process and rounds of 100 ms. A report is the number of its round. */
 function setUp(endMs = Infinity) {
-  const assembler = new RoundAssembler(new Map([[R1, endMs]]), 100, 99);
+  const assembler = new RoundAssembler(new Map([[R1, endMs]]), 100, 9900);
   const header = { piece: 1, pieceCount: 1, generation: 1, firstRound: 0, isLate: false };
   return {
     assembler,

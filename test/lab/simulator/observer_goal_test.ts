@@ -273,7 +273,6 @@ describe("bad input", () => {
     ["report: () => 'x'.repeat(65535)", "at most 65,536 bytes of JSON, got 65,537"],
     ["report: robot.random", "report must not draw random numbers"],
     ["report: () => robot.send(2, 'a')", "report must not send"],
-    ["isIdle: () => true", "isIdle has no effect"],
   ])("rejects the handler %s", ([handlers, error]) => {
     expect(() => run(fileWith("{}", handlers))).toThrow(error);
   });

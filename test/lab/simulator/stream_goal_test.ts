@@ -248,7 +248,7 @@ describe("the size limit", () => {
 
 test.for([
   [{ publishEveryMs: undefined }, "cannot use --warm-up without --publish-every"],
-  [{ protocol: "swim", words: undefined }, "an observer or a stream of words, not both"],
+  [{ protocol: "swim", words: undefined }, "it spreads no words"],
   [{ quietMs: 5 }, "cannot use --quiet-period with --publish-every"],
   [{ timeoutMs: 5 }, "--cool-down sets the end of the run"],
   [{ protocol: "flood", deadlineMs: 5 }, "flood promises no convergence"],

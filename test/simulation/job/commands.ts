@@ -11,7 +11,8 @@ import { parse } from "yaml";
 
 import { ROOT } from "../../../tools/entries.ts";
 import { containerOf, IMAGE_ENVIRONMENT, type Variables } from "../../support/compose.ts";
-import { COORDINATOR, type JobScenario, REDIS, RUN, SECRET } from "./scenario.ts";
+import { intervalMsOf, observedLengthMs, observedRoundsMax } from "./observed.ts";
+import { COORDINATOR, type JobScenario, OBSERVED_WORDS, REDIS, RUN, SECRET } from "./scenario.ts";
 import { CENSUS } from "./installation.ts";
 
 /** The arguments and environment of `hearsay`. */
@@ -37,7 +38,7 @@ export function commandsOf(scenario: JobScenario, directory: string): Map<string
   const commands = { shell: inShell, compose: inCompose, kubernetes: inKubernetes };
   const [host, coordinator] = commands[scenario.platform](scenario).map((command) => {
     if (scenario.observedRounds === undefined) return command!;
-    const protocol = `${join(directory, CENSUS)}:rounds=${scenario.observedRounds}`;
+    const protocol = `${join(directory, CENSUS)}${censusParameters(scenario)}`;
     return { ...command!, env: { ...command!.env, HEARSAY_PROTOCOL: protocol } };
   });
   const hosts = scenario.hosts.map((name) => [name, host!] as const);
@@ -96,12 +97,34 @@ function settingsOf(scenario: JobScenario): Variables {
       HEARSAY_TIMEOUT: isCoordinatorReplaced ? "24h" : "10m",
     }),
     ...scenario.settings,
+    ...wordSettingsOf(scenario),
     ...(scenario.crashStop && {
       HEARSAY_FAULTS: JSON.stringify({ rules: [{ kind: "crash-stop", ...scenario.crashStop }] }),
       HEARSAY_LOSS: "0.1",
       // There may be only one survivor.
       HEARSAY_COPIES: "1",
     }),
+  };
+}
+
+function censusParameters(scenario: JobScenario): string {
+  const { observedRounds, observedWords, isDoneEarly } = scenario;
+  const rounds = observedWords === "stream" ? "" : `:rounds=${observedRoundsMax(scenario)}`;
+  return rounds + (isDoneEarly ? `:doneRound=${observedRounds}` : "");
+}
+
+function wordSettingsOf(scenario: JobScenario): Variables {
+  if (scenario.observedWords === undefined) return {};
+  const words = { HEARSAY_WORDS: String(OBSERVED_WORDS), HEARSAY_COPIES: "1" };
+  if (scenario.observedWords === "at-once") return words;
+  // The last word is due shortly before the end, so that some deliveries come too late.
+  const doneMs = scenario.observedRounds! * intervalMsOf(scenario);
+  const lastWordMs = Math.min(doneMs, observedLengthMs(scenario)) - 150;
+  return {
+    ...words,
+    HEARSAY_PUBLISH_EVERY: "500ms",
+    HEARSAY_WARM_UP: `${lastWordMs - 500 * (OBSERVED_WORDS - 1)}ms`,
+    HEARSAY_COOL_DOWN: `${observedLengthMs(scenario) - lastWordMs}ms`,
   };
 }
 

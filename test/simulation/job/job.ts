@@ -92,6 +92,7 @@ class JobRun {
     sim.count(`runs on ${platform}`);
     if (this.#scenario.crashStop) sim.count("runs with permanent crashes");
     if (this.#scenario.observedRounds) sim.count("observed runs");
+    if (this.#scenario.observedWords === "stream") sim.count("observed streams");
     const watching = setInterval(() => invariants.attempts.watchRedis(), REDIS_CHECK_INTERVAL_MS);
     await this.#start();
     this.#begin("boot", REDIS);

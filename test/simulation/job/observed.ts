@@ -1,12 +1,13 @@
 /**
- * The guarantees about the curve of an observed run, whose protocol is census.mjs.
+ * The guarantees about the curve and the words of an observed run, whose protocol is census.mjs.
  *
  * @module
  */
 import assert from "node:assert/strict";
 
+import type { RunResult } from "../../../coordinator/results/run_result.ts";
 import type { RunObservation } from "../../../lib/gossip/observation.ts";
-import type { JobScenario } from "./scenario.ts";
+import { type JobScenario, OBSERVED_WORDS } from "./scenario.ts";
 
 /** The facts about a run that excuse some curves. */
 export interface CurveExcuses {
@@ -18,6 +19,22 @@ export interface CurveExcuses {
   readonly hasLostRobot: boolean;
 }
 
+export function intervalMsOf({ settings }: JobScenario): number {
+  return parseInt(settings["HEARSAY_GOSSIP_INTERVAL"]!, 10);
+}
+
+/** Returns the round in which a run ends unless its observer is done. */
+export function observedRoundsMax(scenario: JobScenario): number {
+  const { observedRounds, isDoneEarly } = scenario;
+  return observedRounds! + (isDoneEarly ? Math.ceil(1000 / intervalMsOf(scenario)) : 0);
+}
+
+/** Returns the time of that round. A stream ends in the middle of it. */
+export function observedLengthMs(scenario: JobScenario): number {
+  const rounds = observedRoundsMax(scenario) - (scenario.observedWords === "stream" ? 0.5 : 0);
+  return Math.ceil(rounds * intervalMsOf(scenario));
+}
+
 /** Checks the curve of a run that has reached its last round. */
 export function checkCurve(
   { curve }: RunObservation,
@@ -25,8 +42,13 @@ export function checkCurve(
   excuses: CurveExcuses,
 ): void {
   const { observedRounds, crashStop, groupCount, robotsPerProcess } = scenario;
-  const isWhole =
-    curve.length === observedRounds! + 1 && curve.every(({ round }, i) => round === i);
+  // An observer's `done` does not count in a round that lacks reports.
+  const lastRound =
+    curve.find(
+      ({ round, missingReports, robotsUp }) =>
+        round >= observedRounds! && !missingReports && robotsUp > 0,
+    )?.round ?? observedRoundsMax(scenario);
+  const isWhole = curve.length === lastRound + 1 && curve.every(({ round }, i) => round === i);
   assert.ok(
     isWhole || excuses.mayLackRows,
     `the curve has the rounds ${curve.map(({ round }) => round).join()}`,
@@ -49,4 +71,37 @@ export function checkCurve(
     check(values["lowest"]! > crashed, "a robot reports after it has crashed for good");
     check(round > 0 || missingReports > 0 || values["inputs"] === 0, "round 0 follows gossip");
   }
+}
+
+/**
+ * Compares the measurements of the words with the robots' own counts in the last round.
+ *
+ * @returns Whether nothing was lost that would excuse a difference.
+ */
+export function checkWords(
+  { observation, deliveries, measurements, deliveriesNote }: RunResult,
+  scenario: JobScenario,
+  excuses: CurveExcuses,
+): boolean {
+  const { observedWords } = scenario;
+  assert.equal(deliveries !== undefined, observedWords === "stream", "deliveries in the summary");
+  assert.equal(
+    measurements !== undefined,
+    observedWords === "at-once",
+    "measurements in the summary",
+  );
+  const last = observation!.curve.at(-1);
+  if (observedWords === undefined || last === undefined || excuses.mayLackRows) return false;
+  const plannedMs = Math.min(last.round * intervalMsOf(scenario), observedLengthMs(scenario));
+  assert.equal(last.timeMs, plannedMs, "the time of the last round");
+  const totals = deliveries?.totals ?? measurements?.end;
+  assert.ok(totals || deliveriesNote, "the words have no figures, and no note says why");
+  if (totals === undefined) return false;
+  assert.equal(totals.timeMs, last.timeMs, "the words are measured until another time");
+  if (excuses.hasLostRobot || excuses.hasLostHost || last.missingReports > 0) return false;
+  const counted = deliveries
+    ? deliveries.count
+    : Math.round(measurements!.delivered! * OBSERVED_WORDS * observation!.survivors);
+  assert.equal(counted, last.values[deliveries ? "learned" : "known"], "the words are miscounted");
+  return true;
 }

@@ -69,6 +69,10 @@ export interface JobScenario {
   readonly crashStop?: { readonly robots: readonly string[]; readonly afterMs: number };
   /** The length of a run that has an observer, and so no secret or quiet period. */
   readonly observedRounds?: number;
+  /** Whether the observer is done in that round, although the run could last a second longer. */
+  readonly isDoneEarly?: boolean;
+  /** How an observed run gets its {@linkcode OBSERVED_WORDS} words, if it has any. */
+  readonly observedWords?: "at-once" | "stream";
   /** Further variables for `hearsay run`. */
   readonly settings: Readonly<Record<string, string>>;
   /** The time from a machine's boot to the start of its command. @default 0 */
@@ -89,6 +93,8 @@ export interface JobScenario {
 
 /** A function that draws one family of scenarios. */
 export type Focus = (random: Random) => JobScenario;
+
+export const OBSERVED_WORDS = 6;
 
 /** The faults of a run stay shorter together than the 30 s for which its steps wait for Redis. */
 const FAULTS_MS_MAX = 12_000;
@@ -119,7 +125,8 @@ export function drawScenario(random: Random, focus?: Focus): JobScenario {
   // Compression would hide words from the observer.
   const redisConfig = { hz: pick(random, [10, 100]), rdbcompression: "no" };
   const crashing = random() < 0.25 ? withCrashStop(drawn, random) : drawn;
-  const scenario = mayBeObserved && random() < 0.2 ? withObserver(crashing) : crashing;
+  const observed = mayBeObserved && random() < 0.2 ? withObserver(crashing) : crashing;
+  const scenario = observed.observedRounds ? withObservedWords(observed, random) : observed;
   return { ...scenario, redisConfig: { ...redisConfig, ...scenario.redisConfig } };
 }
 
@@ -157,6 +164,16 @@ function withObserver(scenario: JobScenario): JobScenario {
     isSecretHidden: false,
     settings: { HEARSAY_GOSSIP_INTERVAL: interval },
   };
+}
+
+/** Draws the words of an observed run, and the way in which it ends. */
+function withObservedWords(scenario: JobScenario, random: Random): JobScenario {
+  const { groupCount, robotsPerProcess, crashStop } = scenario;
+  const survivors = groupCount * robotsPerProcess - (crashStop?.robots.length ?? 0);
+  const isDoneEarly = random() < 0.4;
+  const observedWords = pick(random, [undefined, "at-once", "stream", "stream"] as const);
+  // A stream needs a robot to deliver to.
+  return { ...scenario, isDoneEarly, ...(observedWords && survivors > 1 && { observedWords }) };
 }
 
 /** Draws any deployment with permanent crashes. */
