@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Protocol } from "../robots/protocols/mod.ts";
+import type { Protocol } from "../robots/protocols/types.ts";
 
 export default {
   promisesConvergence: true,

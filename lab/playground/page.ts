@@ -59,7 +59,7 @@ export function protocolSources(): Record<string, string> {
   const entries = PROTOCOL_NAMES.filter(isEditable).map((name) => {
     const file = new URL(`../../robots/protocols/${fileNameOf(name)}`, import.meta.url);
     const text = readFileSync(file, "utf8").replaceAll("\r\n", "\n");
-    return [name, text.replace('"./mod.ts"', '"hearsay/protocol"')] as const;
+    return [name, text.replace('"./types.ts"', '"hearsay/protocol"')] as const;
   });
   return Object.fromEntries(entries);
 }

@@ -12,7 +12,7 @@
  *
  * @module
  */
-import type { Protocol } from "./mod.ts";
+import type { Protocol } from "./types.ts";
 
 type Entry = [peer: number, age: number];
 type Views = ReadonlyMap<number, number[]>;

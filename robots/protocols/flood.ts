@@ -7,7 +7,7 @@
  *
  * @module
  */
-import type { Protocol } from "./mod.ts";
+import type { Protocol } from "./types.ts";
 
 const flood: Protocol = {
   promisesConvergence: false,

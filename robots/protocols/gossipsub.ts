@@ -17,7 +17,7 @@
  *
  * @module
  */
-import type { Protocol, ProtocolMessage, ProtocolRobot } from "./mod.ts";
+import type { Protocol, ProtocolMessage, ProtocolRobot } from "./types.ts";
 
 const DEFAULTS = {
   /** The degree to which a heartbeat restores a mesh that is smaller than `Dlo` or larger than `Dhi`. */

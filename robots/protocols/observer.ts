@@ -25,7 +25,7 @@ import {
   type RunSchedule,
   wordCountOf,
 } from "./choice.ts";
-import type { ProtocolObserver } from "./mod.ts";
+import type { ProtocolObserver } from "./types.ts";
 import { ProtocolError } from "./runner.ts";
 
 /** The names of the other columns in the CSV files of a curve and of an experiment. */

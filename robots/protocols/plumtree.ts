@@ -14,7 +14,7 @@
  *
  * @module
  */
-import type { Protocol } from "./mod.ts";
+import type { Protocol } from "./types.ts";
 
 const DEFAULTS = {
   /**

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { Protocol } from "./mod.ts";
+import type { Protocol } from "./types.ts";
 
 /** A robot that receives nothing stops halving here, before its weight is rounded to zero. */
 const WEIGHT_MIN = 1e-300;

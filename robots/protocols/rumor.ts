@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { Protocol } from "./mod.ts";
+import type { Protocol } from "./types.ts";
 
 const rumor: Protocol<{ k: number; fanout: number }> = {
   promisesConvergence: false,

@@ -25,7 +25,7 @@
  *
  * @module
  */
-import type { Protocol, ProtocolRobot } from "./mod.ts";
+import type { Protocol, ProtocolRobot } from "./types.ts";
 
 const DEFAULTS = {
   /** Time between a robot's probes, which the paper calls the protocol period. */
