@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Protocol } from "../robots/protocols/types.ts";
+import type { Protocol } from "../robots/protocols/mod.ts";
 
 export default {
   promisesConvergence: true,

@@ -192,7 +192,7 @@ describe("examples in doc comments", () => {
         writeFileSync(file, code);
         const options = { cwd: ROOT, timeout: EXAMPLE_TIMEOUT_MS };
         // A protocol is not a program, so the simulator runs it.
-        const isProtocol = path === "robots/protocols/types.ts";
+        const isProtocol = path === "robots/protocols/mod.ts";
         const args = isProtocol ? ["bin/hearsay.mjs", "sim", "--seeds", "3", "--protocol"] : [];
         const { stdout } = await promisify(execFile)(process.execPath, [...args, file], options);
         if (isProtocol) return expect(stdout).toMatch(/violations +none/);

@@ -10,7 +10,7 @@ import { InvalidValueError } from "../../lib/errors.ts";
 import { isObject } from "../../lib/json.ts";
 import type { ProtocolModule } from "../../robots/protocols/choice.ts";
 import { bindGlobals } from "../../robots/protocols/file_globals.ts";
-import { describeLoadError, toFunctionBody } from "../../robots/protocols/file_syntax.ts";
+import { describeLoadError, translateFile } from "../../robots/protocols/file_syntax.ts";
 
 /** The TypeScript syntax that Sucrase accepts but Node.js refuses, by the type of its node. */
 const UNSUPPORTED_SYNTAX = new Map<unknown, string>([
@@ -36,17 +36,24 @@ const CONSOLE_MESSAGES_MAX = 5000;
  */
 export function compileDraft(name: string, text: string): ProtocolModule {
   try {
-    const code = toFunctionBody(stripTypes(text));
-    const evaluate = bindGlobals(code, limitedConsole(), (body, parameters) =>
+    const javaScript = stripTypes(text);
+    const { code } = translateFile({ name, text, javaScript, isMain: true, resolve: refuseFile });
+    const run = bindGlobals(code, limitedConsole(), (body, parameters) =>
       // Unlike `new Function`, an indirect eval adds no lines before the body.
       // oxlint-disable-next-line no-eval
       globalThis.eval(`(function (${parameters.join()}) {${body}})\n//# sourceURL=${name}`),
     );
     // Any hash marks the protocol as a file. Only hosts and replay files compare its value.
-    return { name, sha256: "draft", evaluate };
+    return { name, sha256: "draft", evaluate: () => run([]) };
   } catch (error) {
     throw new InvalidValueError(describeLoadError(error, name));
   }
+}
+
+function refuseFile(): never {
+  throw new Error(
+    'the playground has only one file, which can import from "hearsay/protocol"; to import files, run the protocol in a terminal',
+  );
 }
 
 /** Returns a console that warns once at its limit, and drops all later messages. */

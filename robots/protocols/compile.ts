@@ -5,31 +5,64 @@
  * @module
  */
 import { Console } from "node:console";
+import { dirname, join } from "node:path";
 import { compileFunction, runInNewContext } from "node:vm";
 import { InvalidValueError } from "../../lib/errors.ts";
 import type { ParameterValues } from "../../lib/gossip/parameters.ts";
 import { chooseProtocol, type ProtocolChoice, type ProtocolModule } from "./choice.ts";
-import { bindGlobals } from "./file_globals.ts";
+import { bindGlobals, deepFreeze, type FileFunction } from "./file_globals.ts";
 
 /** A protocol file as plain data, which can be passed to a thread or a child process. */
 export interface ProtocolSource {
   /** The path that the user gave. */
   readonly name: string;
+  /** The hash of this file and all that it imports. */
   readonly sha256: string;
   /** A function body that returns the default export. Its line numbers are those of the file. */
   readonly code: string;
+  /** The imported files, if any. Each comes after those that it imports itself. */
+  readonly imports?: readonly ImportedSource[];
 }
+
+/**
+ * An imported file: a function body that returns its exports, or the text of a JSON file. `path` starts
+ * from the directory of the main file.
+ */
+export type ImportedSource = { readonly path: string } & (
+  | { readonly code: string }
+  | { readonly json: string }
+);
 
 /** Every robot runs the top level of the file, so it must take far less than this. */
 const LOAD_TIMEOUT_MS = 5000;
 
-/** Compiles the result of `readProtocolFile` without running it. */
-export function compileProtocol({ name, sha256, code }: ProtocolSource): ProtocolModule {
+/** Compiles the result of `readProtocolFile` without running it. Its robots share the parsed JSON. */
+export function compileProtocol(source: ProtocolSource): ProtocolModule {
+  const { name, sha256, imports = [] } = source;
   // stdout is reserved for results.
-  const evaluate = bindGlobals(code, new Console(process.stderr), (body, parameters) =>
-    compileFunction(body, parameters, { filename: name }),
-  );
-  return { name, sha256, evaluate };
+  const console = new Console(process.stderr);
+  const compile = (code: string, filename: string): FileFunction =>
+    bindGlobals(code, console, (body, parameters) =>
+      compileFunction(body, parameters, { filename }),
+    );
+  const importedNames = imports.map(({ path }) => importedName(name, path));
+  const loaders = imports.map((file, index): FileFunction => {
+    if ("code" in file) return compile(file.code, importedNames[index]!);
+    const namespace = { default: deepFreeze<unknown>(JSON.parse(file.json)) };
+    return () => namespace;
+  });
+  const main = compile(source.code, name);
+  function evaluate(): unknown {
+    const files: unknown[] = [];
+    for (const load of loaders) files.push(Object.freeze(load(files)));
+    return main(files);
+  }
+  return { name, sha256, importedNames, evaluate };
+}
+
+/** Returns the name of an imported file in messages, given that of the main file. */
+export function importedName(mainName: string, path: string): string {
+  return join(dirname(mainName), path);
 }
 
 /**
@@ -43,7 +76,9 @@ export function loadProtocol(
   source?: ProtocolSource,
 ): ProtocolChoice {
   if (source === undefined) return chooseProtocol(name, given);
-  const choose = (): ProtocolChoice => chooseProtocol(name, given, compileProtocol(source));
+  // Parsing a large JSON file must not count as an endless loop.
+  const module = compileProtocol(source);
+  const choose = (): ProtocolChoice => chooseProtocol(name, given, module);
   try {
     return callWithTimeout(choose, LOAD_TIMEOUT_MS);
   } catch (error) {

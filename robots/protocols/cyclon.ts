@@ -17,7 +17,14 @@ import type { Protocol } from "./types.ts";
 type Entry = [peer: number, age: number];
 type Views = ReadonlyMap<number, number[]>;
 
-interface Report {
+/** The number of entries in a view, and in one exchange. */
+export type CyclonParameters = { size: number; swap: number };
+
+/** The data of a message: the entries that the sender offers. */
+export type CyclonData = Entry[];
+
+/** A robot's view, and how often its exchanges have overlapped. */
+export interface CyclonReport {
   view: number[];
   /** The number of the robot's own exchanges that were answered. */
   exchanges: number;
@@ -31,7 +38,7 @@ const OVERLAP_FRACTION_MAX = 0.01;
 /** The observer computes the clustering of at most this many robots, because it is slow. */
 const CLUSTERING_ROBOTS_MAX = 500;
 
-const cyclon: Protocol<{ size: number; swap: number }, Entry[], Report> = {
+const cyclon: Protocol<CyclonParameters, CyclonData, CyclonReport> = {
   overlay: true,
   // The number of entries in a view, and in a message.
   parameters: { size: 20, swap: 8 },
@@ -128,7 +135,7 @@ const cyclon: Protocol<{ size: number; swap: number }, Entry[], Report> = {
   },
 };
 
-function describeOverlaps(reports: Report[]): string | false {
+function describeOverlaps(reports: CyclonReport[]): string | false {
   const overlaps = mean(reports.map((report) => report.overlaps));
   const exchanges = mean(reports.map((report) => report.exchanges));
   return (

@@ -1,11 +1,16 @@
 /**
- * Replaces the globals that a protocol file must not use. The commands and the playground share these
- * rules, so this module must not depend on Node.js.
+ * Gives a protocol's files their imports, and replaces the globals that they must not use. The commands
+ * and the playground share these rules, so this module must not depend on Node.js.
  *
  * This is not a sandbox. It catches mistakes that would make a run impossible to replay.
  *
  * @module
  */
+import * as builtIns from "./mod.ts";
+import { copySource, linkCopy } from "./robot_copies.ts";
+
+/** Runs a file's code with fresh variables, given the namespaces of the files that come before it. */
+export type FileFunction = (files: readonly unknown[]) => unknown;
 
 const USE_RANDOM = "use robot.random()";
 const USE_TICKS = "read robot.nowMs, and act in onTick";
@@ -37,7 +42,7 @@ const FORBIDDEN_GLOBALS = {
 /**
  * Returns a function that runs a file's code with fresh variables and the replaced globals.
  *
- * @param code The file as a function body.
+ * @param code The result of `translateFile`.
  * @param console The console to which the file logs.
  * @param compile Creates a non-strict function, whose stack frames have the line numbers of `body`.
  */
@@ -45,17 +50,32 @@ export function bindGlobals(
   code: string,
   console: Console,
   compile: (body: string, parameters: string[]) => unknown,
-): () => unknown {
+): FileFunction {
   const globals: Record<string, unknown> = {
     Math: Object.create(Math, { random: { value: forbid("Math.random", USE_RANDOM) } }),
     console,
+    // All robots and runs of a process share the built-in protocols.
+    __builtIns: deepFreeze({ ...builtIns }),
+    __copySource: copySource,
+    __linkCopy: linkCopy,
   };
   for (const [key, advice] of Object.entries(FORBIDDEN_GLOBALS)) globals[key] = forbid(key, advice);
   // Parameters hide the forbidden globals, but strict code cannot have a parameter named `eval`.
-  // Strict mode therefore starts in an inner function, where `this` is undefined, as in a module.
-  const body = `return (function () { "use strict"; return () => {${code}\n}; })();`;
-  const bind = compile(body, Object.keys(globals)) as (...values: unknown[]) => () => unknown;
+  // Strict mode therefore starts inside `code`, where `this` is undefined, as in a module.
+  const body = `return function (__files) {${code}\n};`;
+  const bind = compile(body, Object.keys(globals)) as (...values: unknown[]) => FileFunction;
   return bind(...Object.values(globals));
+}
+
+/** Freezes a value and all that it contains, and returns it. */
+export function deepFreeze<T>(root: T): T {
+  // JSON can be nested too deeply for recursion.
+  const pending: unknown[] = [root];
+  while (pending.length > 0) {
+    for (const child of Object.values(Object.freeze(pending.pop() ?? {})))
+      if (Object(child) === child) pending.push(child);
+  }
+  return root;
 }
 
 /** Returns a stand-in for a global, which throws on any use. */

@@ -1,11 +1,59 @@
 /**
- * Checks the syntax of a protocol file and turns it into the body of a function. The commands and the
+ * Checks the syntax of a protocol's file and turns it into the body of a function. The commands and the
  * playground share these rules, so this module must not depend on Node.js.
+ *
+ * The body reads the namespaces of other files from `__files`, and that of the built-in protocols from
+ * `__builtIns`. file_globals.ts provides these variables, and the two functions of robot_copies.ts.
  *
  * @module
  */
-import { type AnyNode, type Identifier, parse } from "acorn";
+import {
+  type AnyNode,
+  type ExportAllDeclaration,
+  type ExportDefaultDeclaration,
+  type ExportNamedDeclaration,
+  type Identifier,
+  type ImportDeclaration,
+  type Literal,
+  parse,
+  type Program,
+} from "acorn";
+import { formatList, quote } from "../../lib/format.ts";
 import { isObject } from "../../lib/json.ts";
+import * as builtIns from "./mod.ts";
+
+/** A variable that a file exports or imports. */
+export interface ExportedBinding {
+  /** Identifies the variable among all files, however often it is renamed or exported again. */
+  readonly origin: string;
+  /** Whether its file may assign to it, so that an importer cannot keep a copy of its value. */
+  readonly isLive: boolean;
+}
+
+/** A file that has been loaded for an import. */
+export interface ResolvedImport {
+  /** Its position in `__files`. */
+  readonly index: number;
+  readonly exports: ReadonlyMap<string, ExportedBinding>;
+}
+
+export interface TranslationInput {
+  /** The file's path, which no other file of the protocol has. */
+  readonly name: string;
+  /** The file as its author wrote it. */
+  readonly text: string;
+  /** The same without types, on the same lines. */
+  readonly javaScript: string;
+  /** Whether the body returns only the default export, instead of an object with all exports. */
+  readonly isMain: boolean;
+  /** Loads the file at a relative path. @throws Error with the reason, or a `ProtocolLoadError`. */
+  readonly resolve: (specifier: string) => ResolvedImport;
+}
+
+/** A problem in a protocol's file, whose message already says where it is. */
+export class ProtocolLoadError extends Error {}
+
+const BUILT_INS_SPECIFIER = "hearsay/protocol";
 
 /** The variable that replaces `export default`. */
 const DEFAULT_EXPORT = "__default";
@@ -15,39 +63,37 @@ interface LocatedError extends Error {
   readonly loc?: { readonly line: number };
 }
 
-/** Replaces the module's exports with a return statement, and keeps the line numbers. */
-export function toFunctionBody(javaScript: string): string {
-  const script = javaScript.replace(/^#!/, "//");
-  const program = parse(script, { ecmaVersion: "latest", sourceType: "module", locations: true });
-  checkSyntax(program);
-  let body = script;
-  let exported: string | undefined;
-  const replace = (start: number, end: number, text: string): void => {
-    const lineBreaks = body.slice(start, end).replaceAll(/./g, "");
-    body = body.slice(0, start) + text + lineBreaks + body.slice(end);
-  };
-  // Going backward keeps the offsets of the remaining statements valid.
-  for (const node of program.body.toReversed()) {
-    if (node.type === "ImportDeclaration") {
-      replace(node.start, node.end, ";");
-    } else if (node.type === "ExportDefaultDeclaration") {
-      exported = DEFAULT_EXPORT;
-      const end = script.indexOf("default", node.start) + "default".length;
-      replace(node.start, end, `const ${exported} =`);
-    } else if (node.type === "ExportNamedDeclaration") {
-      for (const specifier of node.specifiers) {
-        if ((specifier.exported as Identifier).name === "default")
-          exported = (specifier.local as Identifier).name;
-      }
-      replace(node.start, node.declaration?.start ?? node.end, ";");
-    }
-  }
-  if (exported === undefined) throw new Error(`it has no "export default"`);
-  return `${body}\n;return ${exported};`;
+/** A binding with the expression that reads it. */
+interface Reference extends ExportedBinding {
+  readonly code: string;
 }
 
-/** Describes an error from stripping types or from {@linkcode toFunctionBody}, with its line. */
+/** The exports of another module, and the expression for its namespace. */
+interface Namespace {
+  readonly specifier: string;
+  readonly code: string;
+  readonly exports: ReadonlyMap<string, ExportedBinding>;
+}
+
+type ModuleRequest = ImportDeclaration | ExportNamedDeclaration | ExportAllDeclaration;
+
+/**
+ * Replaces a module's imports with variables and its exports with a return statement, and keeps the
+ * line numbers.
+ *
+ * @throws Error for {@linkcode describeLoadError}.
+ */
+export function translateFile(input: TranslationInput): {
+  code: string;
+  exports: ReadonlyMap<string, ExportedBinding>;
+} {
+  const translation = new Translation(input);
+  return { code: translation.toFunctionBody(), exports: translation.exports };
+}
+
+/** Describes an error from stripping types or from {@linkcode translateFile}, with its line. */
 export function describeLoadError(error: unknown, path: string): string {
+  if (error instanceof ProtocolLoadError) return error.message;
   const { message, stack = "", loc } = error as LocatedError;
   // In Node.js, the stack of a TypeScript syntax error starts with the line number.
   const line = loc?.line ?? /^:(\d+)\n/.exec(stack)?.[1];
@@ -55,24 +101,253 @@ export function describeLoadError(error: unknown, path: string): string {
   return line === undefined ? problem : `${problem} (${path}:${line})`;
 }
 
-/** @throws LocatedError if the syntax tree loads other code, or has code that would run later. */
-function checkSyntax(node: AnyNode): void {
-  const problem = problemOf(node);
-  if (problem !== undefined) throw Object.assign(new Error(problem), { loc: node.loc?.start });
-  for (const child of Object.values(node).flat() as unknown[])
-    if (isObject(child) && "type" in child) checkSyntax(child as unknown as AnyNode);
+class Translation {
+  readonly exports = new Map<string, Reference>();
+  readonly #input: TranslationInput;
+  readonly #script: string;
+  readonly #edits: { start: number; end: number; text: string }[] = [];
+  /** The names that are assigned anywhere. A local variable of the same name only costs speed. */
+  readonly #assigned = new Set<string>();
+  readonly #imports = new Map<string, Reference>();
+  /** Maps each export of the file's own to the name of its variable. */
+  readonly #locals = new Map<string, string>();
+  /** The sources of `export *`. */
+  readonly #stars: Namespace[] = [];
+
+  constructor(input: TranslationInput) {
+    this.#input = input;
+    this.#script = input.javaScript.replace(/^#!/, "//");
+    const options = { ecmaVersion: "latest", sourceType: "module", locations: true } as const;
+    const program = parse(this.#script, options);
+    this.#visit(program);
+    for (const node of program.body) this.#translateStatement(node);
+    this.#completeExports();
+  }
+
+  toFunctionBody(): string {
+    const imports = [...this.#imports];
+    // Imports are hoisted, so they all go before the first line.
+    const constants = imports
+      .filter(([, { isLive }]) => !isLive)
+      .map(([name, { code }]) => `const ${name} = ${code}; `);
+    const body = `"use strict"; ${constants.join("")}${this.#editedScript()}\n;return ${this.#result()};`;
+    const live = imports.filter(([, { isLive }]) => isLive);
+    if (live.length === 0) return body;
+    // Only `with` can make a variable call a getter, and it is allowed only around strict code.
+    return `with (${objectLiteral(live)}) return (function () { ${body} })();`;
+  }
+
+  #result(): string {
+    if (!this.#input.isMain)
+      return objectLiteral([...this.exports].toSorted(([a], [b]) => (a < b ? -1 : 1)));
+    const exported = this.exports.get("default");
+    if (exported === undefined) throw new Error(`it has no "export default"`);
+    return exported.code;
+  }
+
+  #editedScript(): string {
+    let result = "";
+    let offset = 0;
+    for (const { start, end, text } of this.#edits.toSorted(
+      (a, b) => a.start - b.start || a.end - b.end,
+    )) {
+      const lineBreaks = this.#script.slice(start, end).replaceAll(/./g, "");
+      result += this.#script.slice(offset, start) + text + lineBreaks;
+      offset = end;
+    }
+    return result + this.#script.slice(offset);
+  }
+
+  #replace(start: number, end: number, text: string): void {
+    this.#edits.push({ start, end, text });
+  }
+
+  /** Checks a syntax tree, notes its assignments, and rewrites whatever may copy a robot. */
+  #visit(node: AnyNode, isCopied = false): void {
+    const problem = problemOf(node);
+    if (problem !== undefined) throw errorAt(node, problem);
+    for (const name of namesIn(assignmentTarget(node))) this.#assigned.add(name);
+    const copied = copiedValues(node);
+    // The inner parentheses keep a comma operator from separating arguments.
+    if (isCopied) this.#replace(node.start, node.start, " __copySource((");
+    if (copied.length > 0) this.#replace(node.start, node.start, " __linkCopy(");
+    for (const child of Object.values(node).flat() as unknown[]) {
+      if (!isObject(child) || !("type" in child)) continue;
+      const next = child as unknown as AnyNode;
+      const inner = next.type === "SpreadElement" ? next.argument : next;
+      this.#visit(inner, copied.includes(next));
+    }
+    if (copied.length > 0) this.#replace(node.end, node.end, ")");
+    if (isCopied) this.#replace(node.end, node.end, "))");
+  }
+
+  #translateStatement(node: Program["body"][number]): void {
+    if (node.type === "ExportDefaultDeclaration") {
+      this.#translateDefault(node);
+    } else if (node.type === "ExportNamedDeclaration" && !node.source) {
+      const { declaration, specifiers } = node;
+      for (const name of namesIn(declaration)) this.#locals.set(name, name);
+      for (const { exported, local } of specifiers)
+        this.#locals.set(nameOf(exported), nameOf(local));
+      this.#replace(node.start, declaration?.start ?? node.end, ";");
+    } else if ("source" in node) {
+      if (!this.#hasOnlyTypes(node)) this.#link(node, this.#load(node));
+      this.#replace(node.start, node.end, ";");
+    }
+  }
+
+  #translateDefault({ declaration, start, end }: ExportDefaultDeclaration): void {
+    const [name] = declaration.type.endsWith("Declaration") ? namesIn(declaration) : [];
+    this.#locals.set("default", name ?? DEFAULT_EXPORT);
+    if (name !== undefined) return this.#replace(start, declaration.start, ";");
+    // The value may be in parentheses, which its node does not include.
+    const keywordEnd = this.#script.indexOf("default", start) + "default".length;
+    this.#replace(start, keywordEnd, `;const ${DEFAULT_EXPORT} =`);
+    this.#replace(end, end, ";");
+  }
+
+  /** Stripping the types from `import { type A } from "a"` leaves empty braces, which load nothing. */
+  #hasOnlyTypes(node: ModuleRequest): boolean {
+    if (node.type === "ExportAllDeclaration" || node.specifiers.length > 0) return false;
+    const lines = this.#input.text.split("\n").slice(node.loc!.start.line - 1, node.loc!.end.line);
+    const hasBraces = this.#script.slice(node.start, node.source!.start).includes("{");
+    return hasBraces && /\btype[\s/]/.test(lines.join("\n"));
+  }
+
+  #load(node: ModuleRequest): Namespace {
+    const specifier = node.source!.value as string;
+    try {
+      for (const { key, value } of node.attributes) {
+        if (nameOf(key) !== "type" || value.value !== "json" || !specifier.endsWith(".json"))
+          throw new Error(`the only attribute is { type: "json" }, for a .json file`);
+      }
+      if (specifier === BUILT_INS_SPECIFIER) {
+        const names = Object.keys(builtIns).toSorted();
+        const exports = new Map(names.map((origin) => [origin, { origin, isLive: false }]));
+        return { specifier, code: "__builtIns", exports };
+      }
+      if (!/^\.\.?(\/|$)/.test(specifier))
+        throw new Error(
+          `a protocol can import only paths that start with ./ or ../, and the built-in protocols from "${BUILT_INS_SPECIFIER}"`,
+        );
+      const { index, exports } = this.#input.resolve(specifier);
+      return { specifier, code: `__files[${index}]`, exports };
+    } catch (error) {
+      if (error instanceof ProtocolLoadError) throw error;
+      throw errorAt(
+        node,
+        `cannot import ${JSON.stringify(specifier)}: ${(error as Error).message}`,
+      );
+    }
+  }
+
+  #link(node: ModuleRequest, namespace: Namespace): void {
+    const whole = { origin: namespace.code, isLive: false, code: namespace.code };
+    if (node.type === "ExportAllDeclaration") {
+      if (node.exported) this.exports.set(nameOf(node.exported), whole);
+      else this.#stars.push(namespace);
+      return;
+    }
+    for (const each of node.specifiers) {
+      const pick = (name: string): Reference => {
+        if (namespace.exports.has(name)) return memberOf(namespace, name);
+        throw errorAt(each, this.#describeMissing(namespace, name));
+      };
+      if (each.type === "ExportSpecifier")
+        this.exports.set(nameOf(each.exported), pick(nameOf(each.local)));
+      else if (each.type === "ImportSpecifier")
+        this.#imports.set(each.local.name, pick(nameOf(each.imported)));
+      else if (each.type === "ImportDefaultSpecifier")
+        this.#imports.set(each.local.name, pick("default"));
+      else this.#imports.set(each.local.name, whole);
+    }
+  }
+
+  #describeMissing({ specifier, exports }: Namespace, name: string): string {
+    if (specifier === BUILT_INS_SPECIFIER && name === "antiEntropy")
+      return "cannot import antiEntropy, which is part of the engine and has no start function to wrap; wrap rumor or flood, or write the exchange in your own file";
+    const missing = name === "default" ? "default export" : `export named ${quote(name)}`;
+    const names = formatList([...exports.keys()]) || "nothing";
+    const { text, javaScript } = this.#input;
+    const hint = /^[A-Z]/.test(name) && text !== javaScript ? `; a type needs "import type"` : "";
+    return `${JSON.stringify(specifier)} has no ${missing}; it exports ${names}${hint}`;
+  }
+
+  #completeExports(): void {
+    for (const [name, local] of this.#locals) {
+      const origin = `${this.#input.name}:${local}`;
+      const own = { origin, isLive: this.#assigned.has(local), code: local };
+      this.exports.set(name, this.#imports.get(local) ?? own);
+    }
+    const starred = this.#stars.flatMap((namespace) =>
+      [...namespace.exports.keys()].map((name) => ({ name, ...memberOf(namespace, name) })),
+    );
+    for (const [name, references] of Map.groupBy(starred, (each) => each.name)) {
+      // As in JavaScript, `export *` omits a name that refers to two different variables.
+      const isUnique = references.every(({ origin }) => origin === references[0]!.origin);
+      if (isUnique && name !== "default" && !this.exports.has(name))
+        this.exports.set(name, references[0]!);
+    }
+  }
+}
+
+function memberOf({ code, exports }: Namespace, name: string): Reference {
+  return { ...exports.get(name)!, code: `${code}[${JSON.stringify(name)}]` };
+}
+
+/** Returns the code of an object without a prototype, which has a getter for each live binding. */
+function objectLiteral(members: readonly [string, Reference][]): string {
+  const properties = members.map(([name, { code, isLive }]) => {
+    const key = `[${JSON.stringify(name)}]`;
+    return isLive ? `get ${key}() { return ${code}; }` : `${key}: ${code}`;
+  });
+  return `{ __proto__: null, ${properties.join(", ")} }`;
+}
+
+function nameOf(node: Identifier | Literal): string {
+  return node.type === "Identifier" ? node.name : (node.value as string);
+}
+
+/** Returns the variables of a declaration, or those that a pattern assigns. */
+function namesIn(node: AnyNode | null | undefined): string[] {
+  if (!node) return [];
+  if (node.type === "Identifier") return [node.name];
+  if (node.type === "VariableDeclaration") return node.declarations.flatMap(namesIn);
+  if (node.type === "ObjectPattern") return node.properties.flatMap(namesIn);
+  if (node.type === "ArrayPattern") return node.elements.flatMap(namesIn);
+  if (node.type === "Property") return namesIn(node.value);
+  if (node.type === "AssignmentPattern") return namesIn(node.left);
+  if (node.type === "RestElement") return namesIn(node.argument);
+  return "id" in node ? namesIn(node.id) : [];
+}
+
+function assignmentTarget(node: AnyNode): AnyNode | undefined {
+  if (node.type === "UpdateExpression") return node.argument;
+  if (node.type === "AssignmentExpression") return node.left;
+  const isLoop = node.type === "ForInStatement" || node.type === "ForOfStatement";
+  return isLoop && node.left.type !== "VariableDeclaration" ? node.left : undefined;
+}
+
+/** Returns the spreads of an object literal, or the sources in a call of `Object.assign`. */
+function copiedValues(node: AnyNode): AnyNode[] {
+  if (node.type === "ObjectExpression")
+    return node.properties.filter(({ type }) => type === "SpreadElement");
+  if (node.type !== "CallExpression" || node.callee.type !== "MemberExpression") return [];
+  const { object, property, computed } = node.callee;
+  const isAssign =
+    !computed && [...namesIn(object), ...namesIn(property)].join() === "Object,assign";
+  return isAssign ? node.arguments.slice(1).filter(({ type }) => type !== "SpreadElement") : [];
+}
+
+function errorAt(node: AnyNode, message: string): LocatedError {
+  return Object.assign(new Error(message), { loc: node.loc!.start });
 }
 
 function problemOf(node: AnyNode): string | undefined {
-  // Stripping the types from `import { type A } from "a"` leaves empty braces before the source.
-  if (node.type === "ImportDeclaration" && node.specifiers.length === 0) {
-    if (node.source.start - node.start > "import ".length) return undefined;
-  }
-  if (
-    ("source" in node && node.source) ||
-    (node.type === "MetaProperty" && node.meta.name === "import")
-  )
-    return `only "import type" is allowed, because hosts compare the hash of this one file`;
+  if (node.type === "ImportExpression")
+    return "import() is not allowed, because all files are hashed before the run; use an import statement";
+  if (node.type === "MetaProperty" && node.meta.name === "import")
+    return "import.meta is not allowed, because it differs between hosts; to read data, import a .json file";
   if (
     node.type === "AwaitExpression" ||
     ("async" in node && node.async) ||

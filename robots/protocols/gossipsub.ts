@@ -48,6 +48,7 @@ const CACHE_HEARTBEATS = 5;
 /** A robot announces a word on this many heartbeats. */
 const GOSSIP_HEARTBEATS = 3;
 
+/** The parameters of gossipsub. */
 export type GossipsubParameters = typeof DEFAULTS;
 
 const gossipsub: Protocol<GossipsubParameters> = {

@@ -24,7 +24,10 @@ const DEFAULTS = {
   graftAfterMs: 500,
 };
 
-const plumtree: Protocol<typeof DEFAULTS> = {
+/** The parameters of Plumtree. */
+export type PlumtreeParameters = typeof DEFAULTS;
+
+const plumtree: Protocol<PlumtreeParameters> = {
   promisesConvergence: false,
   parameters: DEFAULTS,
 

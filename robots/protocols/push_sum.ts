@@ -13,14 +13,18 @@ import type { Protocol } from "./types.ts";
 /** A robot that receives nothing stops halving here, before its weight is rounded to zero. */
 const WEIGHT_MIN = 1e-300;
 
-type Half = [sum: number, weight: number];
+/** The spread of the estimates at which the run ends, and its greatest length. */
+export type PushSumParameters = { epsilon: number; rounds: number };
+
+/** The data of a message: half of the sender's sum and weight. */
+export type PushSumData = [sum: number, weight: number];
 
 /** Returns the number that a robot contributes to the mean. The observer uses it too. */
 function inputOf(id: number): number {
   return id;
 }
 
-const pushSum: Protocol<{ epsilon: number; rounds: number }, Half, number> = {
+const pushSum: Protocol<PushSumParameters, PushSumData, number> = {
   parameters: { epsilon: 1e-6, rounds: 1000 },
   validate({ epsilon }) {
     if (epsilon <= 0) throw new Error(`epsilon must be positive, got ${epsilon}`);

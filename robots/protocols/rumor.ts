@@ -10,7 +10,10 @@
  */
 import type { Protocol } from "./types.ts";
 
-const rumor: Protocol<{ k: number; fanout: number }> = {
+/** The number of needless pushes after which a robot drops a word, and its peers per round. */
+export type RumorParameters = { k: number; fanout: number };
+
+const rumor: Protocol<RumorParameters> = {
   promisesConvergence: false,
   parameters: { k: 2, fanout: 1 },
   validate(parameters) {

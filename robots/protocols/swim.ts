@@ -56,7 +56,8 @@ const ALIVE = 0;
 const SUSPECT = 1;
 const DEAD = 2;
 
-type SwimParameters = typeof DEFAULTS;
+/** The parameters of SWIM. */
+export type SwimParameters = typeof DEFAULTS;
 
 /** A statement by the robot `author` about the robot `id`. */
 interface Update {
@@ -73,13 +74,14 @@ interface Probe {
   sentMs: number;
 }
 
-interface Data {
+/** The data of a message: the probe that it belongs to, if any, and piggybacked updates. */
+export interface SwimData {
   probe: Probe | undefined;
   updates: Update[];
 }
 
 /** A report omits the robots that were never in doubt, so it stays small in a large cluster. */
-interface Report {
+export interface SwimReport {
   startedMs: number;
   probeCount: number;
   /** The number of missed probes for each target. */
@@ -90,7 +92,7 @@ interface Report {
   expired: number[];
 }
 
-const swim: Protocol<SwimParameters, Data, Report> = {
+const swim: Protocol<SwimParameters, SwimData, SwimReport> = {
   parameters: DEFAULTS,
 
   validate(parameters) {
@@ -113,7 +115,7 @@ const swim: Protocol<SwimParameters, Data, Report> = {
     const isSpreadDue = every(robot, parameters.spreadMs);
     const isReconnectDue = every(robot, parameters.reconnectMs);
     const startedMs = robot.nowMs;
-    const misses: Report["misses"] = {};
+    const misses: SwimReport["misses"] = {};
     let probeCount = 0;
     let pending: Probe | undefined;
     let hasAskedHelpers = false;
@@ -228,7 +230,7 @@ const swim: Protocol<SwimParameters, Data, Report> = {
 export default swim;
 
 /** Creates one robot's view of who is alive, with the updates that it still has to pass on. */
-function createMembership(robot: ProtocolRobot<Data>, parameters: SwimParameters) {
+function createMembership(robot: ProtocolRobot<SwimData>, parameters: SwimParameters) {
   // A robot without an entry is alive in incarnation 0.
   const latest = new Map<number, Update>();
   const suspicions = new Map<number, { sinceMs: number; accusers: Set<number> }>();
@@ -316,7 +318,7 @@ function createMembership(robot: ProtocolRobot<Data>, parameters: SwimParameters
  * there is none. A shuffled list would take memory for each pair of robots. Instead, a pass starts
  * at a random neighbor and advances by a random stride, which is coprime to the number of neighbors.
  */
-function roundRobin(robot: ProtocolRobot<Data>, accepts: (id: number) => boolean) {
+function roundRobin(robot: ProtocolRobot<SwimData>, accepts: (id: number) => boolean) {
   const randomBelow = (limit: number) => Math.floor(robot.random() * limit);
   let count = 0;
   let index = 0;
@@ -356,7 +358,7 @@ function greatestCommonDivisor(a: number, b: number): number {
 }
 
 /** Returns a function that is true once per period, starting at a random point of the first. */
-function every(robot: ProtocolRobot<Data>, periodMs: number): () => boolean {
+function every(robot: ProtocolRobot<SwimData>, periodMs: number): () => boolean {
   let dueMs = robot.nowMs + robot.random() * periodMs;
   return () => {
     if (robot.nowMs < dueMs) return false;
@@ -367,14 +369,14 @@ function every(robot: ProtocolRobot<Data>, periodMs: number): () => boolean {
   };
 }
 
-function hasRestarts(reports: ReadonlyMap<number, Report>): boolean {
+function hasRestarts(reports: ReadonlyMap<number, SwimReport>): boolean {
   return [...reports.values()].some(({ startedMs }) => startedMs > 0);
 }
 
 /** Measures how fast the robots that are down were detected. They are the ones without a report. */
 function observeDetection(robotCount: number) {
   const outages = new Map<number, { sinceMs: number; suspicionS?: number; verdictS?: number }>();
-  return (reports: ReadonlyMap<number, Report>, timeMs: number) => {
+  return (reports: ReadonlyMap<number, SwimReport>, timeMs: number) => {
     for (let id = 1; id <= robotCount; id++) {
       if (reports.has(id)) outages.delete(id);
       else if (!outages.has(id)) outages.set(id, { sinceMs: timeMs });
@@ -404,11 +406,11 @@ function observeDetection(robotCount: number) {
 /** Counts missed probes, and the accusations against robots that were up. */
 function observeMistakes(robotCount: number, { probeMs }: SwimParameters) {
   const lastDownMs = new Map<number, number>();
-  const previousReports = new Map<number, Report>();
+  const previousReports = new Map<number, SwimReport>();
   const falselyDead = new Set<number>();
   let falseSuspicions = 0;
   let previousMs = 0;
-  return (reports: ReadonlyMap<number, Report>, timeMs: number, intervalMs: number) => {
+  return (reports: ReadonlyMap<number, SwimReport>, timeMs: number, intervalMs: number) => {
     for (let id = 1; id <= robotCount; id++) {
       const report = reports.get(id);
       // A new start time reveals even an outage that fell between two observations.

@@ -1,51 +1,5 @@
 /**
- * The types for writing a gossip protocol, which `hearsay sim` and `hearsay run` load with
- * `--protocol FILE`. A protocol decides whom to tell what. The robot stores and merges the words,
- * numbers the messages, and claims the win. A protocol with another purpose, such as averaging or
- * failure detection, has an observer that measures it instead.
- *
- * A protocol is one file whose default export is a {@linkcode Protocol}. It can import only types.
- *
- * @example Push gossip: in every round, each robot sends what it knows to random neighbors.
- * ```ts
- * import type { Protocol } from "./mod.ts";
- *
- * export default {
- *   promisesConvergence: true,
- *   parameters: { fanout: 1 },
- *   start: (robot, { fanout }) => ({
- *     onTick() {
- *       for (const peer of robot.randomNeighbors(fanout)) {
- *         robot.send(peer, "push", { words: robot.known });
- *       }
- *     },
- *   }),
- * } satisfies Protocol<{ fanout: number }>;
- * ```
- *
- * @example Leader election: the highest number wins, and the observer counts the candidates.
- * ```ts
- * import type { Protocol } from "./mod.ts";
- *
- * export default {
- *   start(robot) {
- *     let leader = robot.id;
- *     return {
- *       onTick() {
- *         for (const peer of robot.randomNeighbors(1)) robot.send(peer, "leader", { data: leader });
- *       },
- *       onMessage({ data }) {
- *         leader = Math.max(leader, data);
- *       },
- *       report: () => leader,
- *     };
- *   },
- *   observe: () => (reports) => {
- *     const leaders = new Set(reports.values()).size;
- *     return { leaders, done: leaders === 1 };
- *   },
- * } satisfies Protocol<object, number, number>;
- * ```
+ * The interface of a protocol, which mod.ts publishes as `hearsay/protocol`.
  *
  * @module
  */
@@ -162,7 +116,12 @@ export interface ProtocolHandlers<Data = unknown, Report = unknown> {
   report?(): Report;
 }
 
-/** A protocol's view of its robot. Robots are numbered from 1, and words from 0. */
+/**
+ * A protocol's view of its robot. Robots are numbered from 1, and words from 0.
+ *
+ * It is read-only. To replace a member for a wrapped protocol, pass a copy such as `{ ...robot, send }`,
+ * in which `nowMs`, `known` and `neighbors` stay up to date.
+ */
 export interface ProtocolRobot<Data = unknown> {
   /** The robot's number: 7 for r7. */
   readonly id: number;

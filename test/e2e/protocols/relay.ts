@@ -1,5 +1,5 @@
 /** A user's protocol, which floods each new word `repeats` times. */
-import type { Protocol } from "../../../robots/protocols/types.ts";
+import type { Protocol } from "../../../robots/protocols/mod.ts";
 
 const relay: Protocol<{ repeats: number }> = {
   promisesConvergence: false,

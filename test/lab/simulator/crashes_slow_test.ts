@@ -7,7 +7,7 @@ import { planSimulation } from "../../../lab/sweep/plan.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { chooseProtocol, SPREADING_PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
-import type { Protocol } from "../../../robots/protocols/types.ts";
+import type { Protocol } from "../../../robots/protocols/mod.ts";
 import { stepsOf } from "./steps.ts";
 
 const FROM_R1 = { words: 1, sources: "r1" };

@@ -12,7 +12,7 @@ import {
   type TopologyChoice,
 } from "../../../lib/gossip/topology.ts";
 import { chooseProtocol, SPREADING_PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
-import type { Protocol, ProtocolPayload } from "../../../robots/protocols/types.ts";
+import type { Protocol, ProtocolPayload } from "../../../robots/protocols/mod.ts";
 import { LONG, runs } from "../../support/runs.ts";
 import { runScenario, scenarioWith, stepsOf } from "./steps.ts";
 import { antiEntropy } from "../../support/protocols.ts";
