@@ -16,8 +16,8 @@ export type RumorParameters = { k: number; fanout: number };
 const rumor: Protocol<RumorParameters> = {
   promisesConvergence: false,
   parameters: { k: 2, fanout: 1 },
-  validate(parameters) {
-    for (const [name, value] of Object.entries(parameters)) {
+  validate({ k, fanout }) {
+    for (const [name, value] of Object.entries({ k, fanout })) {
       if (!Number.isInteger(value) || value < 1) {
         throw new Error(`${name} must be a positive integer, got ${value}`);
       }

@@ -96,7 +96,9 @@ const swim: Protocol<SwimParameters, SwimData, SwimReport> = {
   parameters: DEFAULTS,
 
   validate(parameters) {
-    for (const [name, value] of Object.entries(parameters)) {
+    // A protocol that wraps this one may have further parameters.
+    for (const name of Object.keys(DEFAULTS) as (keyof SwimParameters)[]) {
+      const value = parameters[name];
       const min = name === "helpers" || name === "fanout" ? 0 : 1;
       if (!Number.isInteger(value) || value < min) {
         throw new Error(`${name} must be an integer of at least ${min}, got ${value}`);
