@@ -359,10 +359,12 @@ export function explainCutOff(
     : observedNames
       ? "the protocol's parameter rounds"
       : "--timeout, or --deadline if the faults end";
+  const hasTimedOut = observedNames && combinations.some(({ statuses }) => statuses["timed-out"]);
   const sentences = [
-    marked.some((name) => !ofWords.includes(name)) &&
+    hasTimedOut &&
+      marked.some((name) => !ofWords.includes(name)) &&
       `Some runs were cut off before the observer was done, so their totals are only lower bounds (≥); raise ${limit}.`,
-    marked.some((name) => ofWords.includes(name)) &&
+    marked.some((name) => ofWords.includes(name) || !hasTimedOut) &&
       `Some runs were cut off while gossip was under way, which leaves only a lower bound (≥) or ${isStream ? "the cost so far" : "an upper bound (≤)"}; raise ${limit}${observedNames ? ", unless the observer's done has ended them" : ""}.`,
   ];
   return sentences.filter(Boolean).join(" ") || undefined;

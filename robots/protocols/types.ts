@@ -15,7 +15,7 @@ export interface Protocol<Parameters = object, Data = unknown, Report = unknown>
   /**
    * Whether every robot must learn every word once the faults end. If so, the simulator reports a
    * run in which that fails as a violation. If not, such a run ends with its coverage.
-   * A protocol must have either this or `observe`.
+   * A protocol needs this, `observe`, or both. With both, its words are measured beside the observer's numbers.
    */
   readonly promisesConvergence?: boolean;
   /**
@@ -52,7 +52,7 @@ export interface Protocol<Parameters = object, Data = unknown, Report = unknown>
    * Creates the observer of one run, as PeerSim calls it. Keep its state in local variables, which no
    * robot can see. The run then has no winner, and the protocol has two more parameters, whose
    * defaults `parameters` may replace: `rounds` (100) is the length of the run, and `observeEvery`
-   * (1) is the number of rounds between observations.
+   * (1) is the number of rounds between observations. In a stream of words, the stream sets `rounds`.
    */
   observe?(robotCount: number, parameters: Parameters): ProtocolObserver<Report>;
 }
@@ -73,8 +73,8 @@ export type ProtocolObserver<Report = unknown> = (
 /** An observer's findings in one round. */
 export interface ObserverResult {
   /**
-   * `true` ends the run, unless a planned fault is still to come or reports are missing. If it is
-   * still `false` in the last round, the run has timed out.
+   * `true` ends the run, unless a planned fault or a word of a stream is still to come, or reports are
+   * missing. If it is still `false` in the last round, the run has timed out.
    */
   readonly done?: boolean | undefined;
   /** A broken rule, in one sentence. It fails the run, which the simulator then shrinks. */
@@ -101,9 +101,9 @@ export interface ProtocolHandlers<Data = unknown, Report = unknown> {
   /**
    * Returns whether the robot will send nothing more unless it receives a message. Gossip has died
    * out when all robots are idle and no message is in transit. Required if the protocol has `onTick`
-   * and `promisesConvergence: false`, except in a stream of words. It is not allowed with an observer.
+   * and `promisesConvergence: false`, except in a stream of words or with an observer.
    *
-   * In a stream, it shows that the figures are final, and an idle robot may still send `upkeep`.
+   * In those runs, it shows that the figures are final. In a stream, an idle robot may still send `upkeep`.
    *
    * @default idle if there is no `onTick`
    */

@@ -88,6 +88,42 @@ export function recountObserved(trace: string, robots: number): Record<string, n
   };
 }
 
+/** Returns the columns that words from time zero add to those of {@linkcode recountObserved}. */
+export function recountObservedSpread(
+  trace: string,
+  settings: Pick<RecountSettings, "robots" | "words" | "hasTicks">,
+): Record<string, string | number | undefined> {
+  const {
+    status: _,
+    cost_period: __,
+    rounds,
+    time_ms,
+    ...columns
+  } = recount(trace, {
+    ...settings,
+    targetCoverage: 1,
+    promisesConvergence: false,
+    edges: [],
+  });
+  return { ...columns, p100_rounds: rounds, p100_time_ms: time_ms };
+}
+
+/** Returns the fraction of the possible deliveries that the robots from index `first` on have had. */
+export function recountDeliveredFrom(
+  trace: string,
+  { robots, words }: Pick<RecountSettings, "robots" | "words">,
+  first: number,
+): number {
+  const { survivors, steps } = readSurvivors(trace, robots);
+  const isCounted = (robot: number) => robot >= first;
+  const own = [...publishersOf(trace)].filter((key) => isCounted(parseInt(key)));
+  const had = new Set(own);
+  for (const { kind, robot, update = [] } of steps)
+    if (kind === "received" && isCounted(robot))
+      for (const word of update) had.add(`${robot} ${word}`);
+  return (had.size - own.length) / ([...survivors].filter(isCounted).length * words - own.length);
+}
+
 /**
  * Returns each measured column of a stream, whose word `i` is due at `warmUpMs + i * everyMs`.
  *
@@ -99,9 +135,12 @@ export function recountStream(
   publishers: ReadonlySet<string>,
   gossip: { isCutOff: boolean; promisesConvergence: boolean; upkeep: readonly string[] },
 ): Record<string, string | number | undefined> {
-  const { robots, words, everyMs, warmUpMs, coolDownMs } = settings;
+  const { robots, words, everyMs, warmUpMs } = settings;
   const { all, survivors, steps } = readSurvivors(trace, robots);
-  const endMs = warmUpMs + (words - 1) * everyMs + coolDownMs;
+  const lastWordMs = warmUpMs + (words - 1) * everyMs;
+  const endMs =
+    all.findLast(({ kind }) => kind === "observed")?.atMs ?? lastWordMs + settings.coolDownMs;
+  const coolDownMs = endMs - lastWordMs;
   const latenciesMs = new Map<string, number>();
   for (const robot of survivors)
     for (let word = 0; word < words; word++)

@@ -7,7 +7,14 @@ import { SPREADING_PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { LONG, runs } from "../../support/runs.ts";
 import { hearsayInProcess } from "../in_process.ts";
-import { publishersOf, recount, recountObserved, recountStream } from "./recount.ts";
+import {
+  publishersOf,
+  recount,
+  recountDeliveredFrom,
+  recountObserved,
+  recountObservedSpread,
+  recountStream,
+} from "./recount.ts";
 import { experiment } from "./support.ts";
 
 const PROTOCOLS = [...SPREADING_PROTOCOL_NAMES, "forward.mjs"];
@@ -65,6 +72,75 @@ test.each([
 ])("the rows of streams match their traces with %s", async (options) => {
   expect(await compareStreams(16, `${options} --seeds ${runs(1, 20)}`)).toEqual(["measured"]);
 });
+
+/** Rumor mongering with an observer that is done in round `doneRound`. */
+const OBSERVED_RUMOR = `import { rumor } from "hearsay/protocol";
+export default { ...rumor, parameters: { ...rumor.parameters, doneRound: 0 },
+  start: (robot, parameters) => ({ ...rumor.start(robot, parameters), report: () => robot.known.length }),
+  observe: (_, { doneRound }) => (reports, round) =>
+    ({ most: Math.max(...reports.values()), done: doneRound > 0 ? round >= doneRound : undefined }),
+};`;
+
+test.each(["--loss 0,0.4", "--crash 0.3 --crash-at 0,250ms", "--kill-every 300ms"])(
+  "the rows of observed words match their traces with %s",
+  async (faults) => {
+    const cwd = tempDirectory();
+    writeFileSync(join(cwd, "rumor.mjs"), OBSERVED_RUMOR);
+    const { rows } = await experiment(
+      `--protocol rumor.mjs:rounds=30,rumor.mjs:doneRound=4 --robots 16 --words 1,3 ${faults} --seeds ${runs(1, 20)} --jobs 1`,
+      cwd,
+    );
+    for (const { status, ...row } of rows) {
+      const args = [...row["command"]!.split(" ").slice(1), "--trace", "--json"];
+      const { stdout } = await hearsayInProcess(args, { cwd });
+      const settings = { robots: 16, words: Number(row["words"]), hasTicks: true };
+      const expected = {
+        ...recountObservedSpread(stdout, settings),
+        ...recountObserved(stdout, 16),
+      };
+      expect(status).toBe("measured");
+      expect(measuredCells(row), row["command"]).toEqual(measuredCells(expected));
+    }
+  },
+);
+
+test.each(["--loss 0,0.5", "--crash 0.3 --crash-at 0,3500ms", "--kill-every 300ms"])(
+  "the rows of observed streams match their traces with %s",
+  async (faults) => {
+    const cwd = tempDirectory();
+    writeFileSync(join(cwd, "rumor.mjs"), OBSERVED_RUMOR);
+    copyFileSync(
+      new URL("../../../docs/examples/silent_peers.mjs", import.meta.url),
+      join(cwd, "silent.mjs"),
+    );
+    const stream = { robots: 16, words: 7, everyMs: 150, warmUpMs: 3000 };
+    const { rows } = await experiment(
+      `--protocol rumor.mjs,rumor.mjs:doneRound=41,silent.mjs:silent=0.75 --robots 16 --topology random-regular:degree=4 --words 7 --publish-every 150ms --warm-up 3s --cool-down 950ms,6s ${faults} --seeds ${runs(1, 20)} --jobs 1`,
+      cwd,
+    );
+    for (const row of rows) {
+      const args = [...row["command"]!.split(" ").slice(1), "--trace", "--json"];
+      const { stdout } = await hearsayInProcess(args, { cwd });
+      const isSilent = row["protocol"]!.startsWith("silent");
+      const settings = { ...stream, coolDownMs: Number(row["cool_down_ms"]) };
+      const expected = {
+        ...{ most: undefined, honest_delivered: undefined },
+        ...recountObserved(stdout, 16),
+        ...recountStream(stdout, settings, publishersOf(stdout), {
+          isCutOff: row["cut_off"] !== "",
+          promisesConvergence: false,
+          upkeep: isSilent ? ["subscribe", "dial", "ping", "graft", "prune"] : [],
+        }),
+        // A restart makes a robot forget its words, and with them the count that it reports.
+        ...(isSilent &&
+          !faults.includes("kill") && {
+            honest_delivered: recountDeliveredFrom(stdout, stream, 12),
+          }),
+      };
+      expect(measuredCells(row), row["command"]).toEqual(measuredCells(expected));
+    }
+  },
+);
 
 test("the rows of a stream to 1,000 robots match their traces", LONG, async () => {
   const faults = "--loss 0.1 --kill-every 20ms --crash 0.1";

@@ -14,9 +14,11 @@ import { Tally } from "../../../lib/simulation/tally.ts";
 import { encodeMessage } from "../../../robots/engine/envelope.ts";
 import { Draft } from "../../../robots/engine/message.ts";
 import { compileProtocol } from "../../../robots/protocols/compile.ts";
+import { RESERVED_NAMES, SPREAD_NAMES, STREAM_NAMES } from "../../../robots/protocols/observer.ts";
 import { secretCodec } from "../../../robots/secret/codec.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
 import { experiment } from "../../cli/experiment/support.ts";
+import { hearsayInProcess } from "../../cli/in_process.ts";
 import { driveSync } from "../../support/drive_sync.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
@@ -39,6 +41,170 @@ function run(protocol: string, settings: SettingValues = {}, options: SimulateOp
   const { ending, observation } = outcome.result!;
   return { scenario: series.base, protocolModule, outcome, ending, ...observation! };
 }
+
+/** Writes a wrapper of a built-in protocol. Its observer returns `result`, and can use `known`. */
+function observing(builtIn: string, result = "{ known }", properties = ""): string {
+  const path = join(tempDirectory(), "mine.js");
+  writeFileSync(
+    path,
+    `import { ${builtIn} as inner } from "hearsay/protocol";
+    export default { ...inner, parameters: { ...inner.parameters, extra: 0.5 }, ${properties}
+      start: (robot, parameters) => ({ ...inner.start(robot, parameters), report: () => robot.known.length }),
+      observe: (count, parameters) => (reports, round) => {
+        const known = [...reports.values()].reduce((sum, words) => sum + words) / count;
+        return ${result};
+      } };`,
+  );
+  return path;
+}
+
+describe("an observer of a stream", () => {
+  // The last word is due at 3,600 ms, and the stream ends within round 47.
+  const STREAM = { robots: 20, words: 5, publishEveryMs: 150, warmUpMs: 3000, coolDownMs: 1020 };
+  const unobserved = (protocol: string, settings: SettingValues) =>
+    simulate(planSimulation({ protocol, ...settings }).series.base);
+
+  test.for(["flood", "rumor", "plumtree", "gossipsub"])(
+    "changes neither the trace nor the deliveries of %s",
+    (name) => {
+      const settings = { ...STREAM, loss: 0.2, killEveryMs: 700 };
+      const { outcome } = run(observing(name), settings);
+      const plain = unobserved(name, settings);
+      expect(outcome.traceHash).toBe(plain.traceHash);
+      expect(outcome.result).toEqual({ ...plain.result, observation: expect.anything() });
+    },
+  );
+
+  test("sees its last round at the end of the cool-down, and knows its number", () => {
+    const protocol = `${observing("flood", "{ last: parameters.rounds }")}:observeEvery=20`;
+    const { curve, values, scenario } = run(protocol, STREAM);
+    expect(curve.map(({ round, timeMs }) => [round, timeMs])).toEqual([
+      [0, 0],
+      [20, 2000],
+      [40, 4000],
+      [47, 4620],
+    ]);
+    expect(values).toEqual({ last: 47 });
+    // A printed command must not set the parameter.
+    expect(scenario.protocol.parameters).not.toHaveProperty("rounds");
+  });
+
+  test("ends the run with done, but only after the last word", () => {
+    const settings = { ...STREAM, latency: "150ms" };
+    const { ending, notes, outcome } = run(observing("flood", "{ done: true }"), settings);
+    expect(ending).toEqual({ kind: "measured", reason: "the observer was done in round 37" });
+    expect(notes).toEqual([expect.stringContaining("before the last word was published")]);
+    expect(outcome.result!.deliveries).toMatchObject({
+      count: 4 * 19,
+      isCutOff: true,
+      hasEndedEarly: true,
+      // The last word may still arrive after 101 ms, so no greater latency is known to be the median.
+      p50Ms: null,
+      totals: { timeMs: 3700 },
+    });
+  });
+
+  test("times out at the end of the stream, and keeps the deliveries", () => {
+    const { ending, outcome } = run(observing("flood", "{ done: false }"), STREAM);
+    expect(ending).toEqual({ kind: "timed-out", reason: expect.stringContaining("--cool-down") });
+    expect(outcome.result!.deliveries).toMatchObject({ delivered: 1, isCutOff: false });
+  });
+
+  test("has its violation shrunk", () => {
+    const protocol = observing("flood", '{ violation: known > 1.5 && "too much" }');
+    const { scenario, protocolModule, ending } = run(protocol, STREAM);
+    expect(ending).toEqual({ kind: "failed", reason: expect.stringContaining("too much") });
+    const trials = shrink(ROBOT_SHRINKER, scenario);
+    const smallest = driveSync(trials, (each) => simulate(each, { protocolModule }))!.scenario;
+    expect(smallest.words).toBe(2);
+    expect(smallest.stream!.warmUpMs).toBe(0);
+  });
+
+  test("leaves a promise of convergence checked, even if it is done early", () => {
+    const protocol = observing("flood", "{ done: true }", "promisesConvergence: true,");
+    const { outcome } = run(protocol, { ...STREAM, loss: 1, faultMs: 4000 });
+    expect(outcome.violations).toMatchObject([{ checker: "convergence" }]);
+  });
+
+  test.for([
+    [":rounds=9", "{}", {}, "cannot use the parameter rounds with --publish-every"],
+    ["", "{ delivered: 1 }", {}, "the name delivered is taken by a measurement of the words"],
+    ["", "{}", { gossipMs: 1, coolDownMs: 60_000 }, "set observeEvery=2"],
+  ] as const)("refuses bad input: %s %s %j", ([parameters, result, settings, error]) => {
+    const protocol = observing("flood", result) + parameters;
+    expect(() => run(protocol, { ...STREAM, ...settings })).toThrow(error);
+  });
+});
+
+describe("an observer of words that exist at time zero", () => {
+  test.for(["flood", "rumor"])("gets the measurements that %s has without it", (name) => {
+    const settings = { robots: 50, words: 3, loss: 0.3, crash: 0.2 };
+    const { result } = run(observing(name), settings).outcome;
+    const plain = simulate(planSimulation({ protocol: name, ...settings }).series.base).result!;
+    const { end, ...milestones } = plain.measurements!;
+    expect(result).toMatchObject({
+      ending: { kind: "measured", reason: "observed for 100 rounds" },
+      measurements: { ...milestones, end: { bytesPerRobot: end.bytesPerRobot, timeMs: 10_000 } },
+      diedOut: plain.diedOut,
+      hasStopped: true,
+    });
+  });
+
+  test("marks the coverage if it is done while gossip is under way", () => {
+    const { values, outcome } = run(observing("rumor", "{ known, done: known > 0.3 }"), {
+      robots: 100,
+    });
+    expect(outcome.result!.measurements).toMatchObject({
+      delivered: values["known"],
+      all: null,
+      isCutOff: true,
+    });
+  });
+
+  test("has its own numbers marked in an experiment if the limit of rounds cuts the words off", async () => {
+    const protocol = observing("rumor", "{ known, done: round === 3 || undefined }");
+    const { rows } = await experiment(
+      `--protocol ${protocol}:rounds=2,50 --robots 100 --seeds 1 --jobs 1`,
+    );
+    expect(rows.map((row) => row["cut_off"])).toEqual([
+      "known residue delivered reached_all",
+      "residue delivered reached_all",
+    ]);
+  });
+
+  test("has them measured only if the protocol or the user says that they matter", async () => {
+    const protocol = fileWith(
+      "{}",
+      "onTick: () => robot.send(robot.neighbors[0], 'push', { words: robot.known })",
+    );
+    expect(run(protocol).outcome.result).not.toHaveProperty("measurements");
+    expect(run(protocol, { words: 1 }).outcome.result).toHaveProperty("measurements");
+    const { stdout } = await hearsayInProcess(["sim", "--protocol", protocol]);
+    expect(stdout).toContain("to measure their spread too, add --words 1");
+  });
+
+  test("sees a promise of convergence as broken only if gossip has died out", () => {
+    const promising = (result: string) => observing("rumor", result, "promisesConvergence: true,");
+    const violationsOf = (result: string) =>
+      run(`${promising(result)}:k=1`, { robots: 100 }).outcome.violations;
+    expect(violationsOf("{ done: round > 2 }")).toEqual([]);
+    expect(violationsOf("{}")).toMatchObject([{ checker: "convergence" }]);
+  });
+
+  test("may not reuse the name of a column that an experiment has for the words", async () => {
+    const columnsOf = async (options: string) => {
+      const { rows } = await experiment(
+        `--protocol ${observing("flood")} ${options} --seeds 1 --jobs 1`,
+      );
+      return Object.keys(rows[0]!).filter(
+        (name) => !RESERVED_NAMES.has(name) && !/^(known|note)$/.test(name),
+      );
+    };
+    expect((await columnsOf("--words 2")).sort()).toEqual(SPREAD_NAMES.toSorted());
+    expect(await columnsOf("--words 2 --publish-every 1s")).toEqual(STREAM_NAMES);
+    expect(() => run(observing("flood", "{ residue: 0 }"))).toThrow("the name residue is taken");
+  });
+});
 
 describe("a range for the time of a crash", () => {
   // All robots check on each other at the same time, once per second. The observer ends at the first
