@@ -166,6 +166,8 @@ export interface ProtocolPayload<Data = unknown> {
   readonly indexes?: Iterable<number> | undefined;
   /** A JSON value of at most 64 KiB, such as a hop count or a membership table. */
   readonly data?: Data | undefined;
+  /** The size of the whole modeled message, which replaces the encoded size. It is not transmitted. */
+  readonly sizeBytes?: number | undefined;
 }
 
 /** An incoming message. Each list is in ascending order, has no duplicates, and may be empty. */
