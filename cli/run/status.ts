@@ -97,7 +97,7 @@ const STATE_STYLES: Readonly<Record<RobotStatus["state"], TextStyle>> = {
 /** Formats a run's status as lines of text. Uses color if `stream` is a terminal. */
 function describeStatus(status: RunStatus, stream: Output): string[] {
   const ended = hasEnded(status.state);
-  const { config, observation } = status;
+  const { config, observation, declaredSizes } = status;
   const unit = hasWords(config) ? pieceName(config) : undefined;
   const rows = status.processes.map((robot) =>
     row(robot, ended || robot.state === "crashed", unit !== undefined),
@@ -117,6 +117,9 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
       ...(observation ? [`progress    ${describeRound(config, observation.curve.at(-1))}`] : []),
       ...(unit ? [`progress    ${progressPercent(status.knownFraction)} of ${unit}s known`] : []),
       ...(config.stream ? streamLines(status, config.stream) : []),
+      ...(declaredSizes
+        ? [`sizes       declared by the protocol for ${declaredSizes} messages`]
+        : []),
       ...(status.claim === undefined ? [] : [`winner      ${winnerText(status)}`]),
       `faults      ${status.faults.length > 0 ? status.faults.join("; ") : "none"}`,
       `quarantine  ${pluralize(status.quarantined, "message")}`,

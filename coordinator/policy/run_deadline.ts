@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { MESSAGES_PER_EXCHANGE } from "../../lib/gossip/measurements.ts";
 import type { ActiveFaults } from "../../robots/redis/fault_store.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 
@@ -22,6 +23,8 @@ export interface RunTimes {
   readonly startedAtMs?: number | undefined;
   /** The faults that the default timeout waits for. @default none */
   readonly faults?: ActiveFaults | undefined;
+  /** The longest upload of a declared size, which the default timeout could not foresee. @default 0 */
+  readonly declaredUploadMsMax?: number;
 }
 
 /** Returns the time at which the run ends unless it makes more progress. All attempts share it. */
@@ -34,7 +37,8 @@ export function runDeadlineMs(
   if (isPaused) return Infinity;
   const limitMs = openedAtMs - earlierAttemptsMs + timeoutMs;
   if (idleTimeoutMs === undefined) return limitMs;
-  const idleAfter = (atMs: number): number => Math.max(atMs, openedAtMs) + idleTimeoutMs;
+  const idleMs = idleTimeoutMs + MESSAGES_PER_EXCHANGE * (times.declaredUploadMsMax ?? 0);
+  const idleAfter = (atMs: number): number => Math.max(atMs, openedAtMs) + idleMs;
   // Robots that keep crashing could repeat their work forever, so activity alone has a limit.
   const deadlineMs = Math.max(Math.min(limitMs, idleAfter(activityAtMs)), idleAfter(progressAtMs));
   if (startedAtMs === undefined || faults === undefined) return deadlineMs;

@@ -6,6 +6,7 @@
 import type { UploadCounts } from "../../lib/gossip/network.ts";
 import type { CostPeriod, MeasureName, RowStatus } from "../charts/summary.ts";
 import { costPeriodOf, isObserved } from "../experiment/combination.ts";
+import type { DeclaredSizes } from "../../lib/gossip/result.ts";
 import { reportedRows, UNLIMITED_UPLOADS } from "../experiment/csv.ts";
 import { firstRunsCheck } from "../experiment/measure.ts";
 import { planExperiment, SEEDS_DEFAULT } from "../experiment/plan.ts";
@@ -57,6 +58,8 @@ export interface ExperimentRun {
   readonly costPeriod?: CostPeriod;
   /** The signs that the bandwidth was exceeded, if any combination limits it. */
   readonly uploads?: UploadCounts;
+  /** Whether `all` or `some` messages declared their size, which the bytes then count. Absent if none did. */
+  readonly declaredSizes?: DeclaredSizes;
   /** Why the run failed, or what else limits the meaning of its values. */
   readonly notes: readonly string[];
   /** The command that repeats the run, and checks its invariants. */
@@ -116,6 +119,7 @@ function runsOf(
       ...(row.survivors !== undefined && { survivors: row.survivors }),
       ...(subject.targetCoverage && { costPeriod: costPeriodOf(batch.combination) }),
       ...(hasBandwidth && { uploads: { ...UNLIMITED_UPLOADS, ...row.uploads } }),
+      ...(row.declaredSizes && { declaredSizes: row.declaredSizes }),
       notes: row.notes,
       command: row.command,
     })),

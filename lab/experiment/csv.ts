@@ -30,6 +30,8 @@ export function csvText(
   const ifObserved = (cell: CsvCell): CsvCell[] => (summary.observedNames ? [cell] : []);
   const hasBandwidth = batches.some(({ combination }) => combination.settings.mbitPerSec);
   const ifBandwidth = (...cells: CsvCell[]): CsvCell[] => (hasBandwidth ? cells : []);
+  const hasSizes = batches.some((batch) => journal.rowsOf(batch).some((row) => row.declaredSizes));
+  const ifSizes = (cell: CsvCell): CsvCell[] => (hasSizes ? [cell] : []);
   const header = [
     ...Object.keys(batches[0]!.combination.cells),
     ...ifSecret("target_coverage"),
@@ -39,6 +41,7 @@ export function csvText(
     "cut_off",
     "overload",
     ...ifBandwidth("uploads_dropped", "uploads_backlog", "uploads_saturated"),
+    ...ifSizes("declared_sizes"),
     ...ifObserved("missing_reports"),
     "survivors",
     ...ifSecret("cost_period"),
@@ -57,6 +60,7 @@ export function csvText(
       row.valuesCutOff?.join(" "),
       row.overload,
       ...ifBandwidth(uploads.dropped, uploads.backlog, uploads.saturated),
+      ...ifSizes(row.declaredSizes),
       ...ifObserved(row.missingReports),
       row.survivors,
       ...ifSecret(costPeriodOf(batch.combination)),

@@ -131,7 +131,11 @@ export function summarize(
     ...subject,
     hasPermanentCrashes,
     measure,
-    settings: [...describeSettings(batches), ...describeDefaultLatency(batches)],
+    settings: [
+      ...describeSettings(batches),
+      ...describeDefaultLatency(batches),
+      ...describeSizes(allRows),
+    ],
     combinations,
     warnings: describeProblems(batches, allRows, measure, subject),
     theoryNotes: [...theoryNotes],
@@ -286,6 +290,17 @@ function describeDefaultLatency(batches: readonly RunBatch[]): string[] {
   return [`latency ${latency}${hasRealRuns ? " (none added in real runs)" : ""}`];
 }
 
+/** States that the bytes count declared sizes, if they do in any run. */
+function describeSizes(rows: readonly ExperimentRow[]): string[] {
+  const shares = rows.flatMap(({ declaredSizes }) => declaredSizes ?? []);
+  if (shares.length === 0) return [];
+  const runs =
+    shares.length < rows.length
+      ? ` in ${formatThousands(shares.length)} of ${pluralize(rows.length, "run")}`
+      : "";
+  return [`sizes declared for ${shares.includes("some") ? "some" : "all"} messages${runs}`];
+}
+
 function describeProblems(
   batches: readonly RunBatch[],
   rows: readonly ExperimentRow[],
@@ -340,7 +355,7 @@ function describeProblems(
         ? `In ${pluralize(overloaded, "real run")}, the latencies include long waits for the machine. Raise --latency and --publish-every, or add machines.`
         : `In ${pluralize(overloaded, "real run")}, the robots could not keep up with the gossip interval. For comparable rounds, raise --gossip-interval or add machines.`),
     countCongested(rows) > 0 &&
-      `In ${pluralize(countCongested(rows), "run")}, the robots exceeded their bandwidth: upload queues overflowed or did not keep up. The means include these runs.`,
+      `In ${pluralize(countCongested(rows), "run")}, the robots exceeded their bandwidth: upload queues overflowed or did not keep up. The means include these runs. Send fewer messages at once, or raise --bandwidth.`,
     ...notes.slice(0, NOTES_MAX).map((group) => {
       const example = new Set(group).size > 1 ? ", for example" : "";
       return `In ${pluralize(group.length, "run")}${example}: ${group[0]}`;

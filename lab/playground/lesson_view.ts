@@ -5,7 +5,7 @@
  */
 import { capitalize, pluralize } from "../../lib/format.ts";
 import { describeDeliveries, NO_WORD_SENT } from "../../lib/gossip/deliveries.ts";
-import type { GossipResult } from "../../lib/gossip/result.ts";
+import { describeDeclaredSizes, type GossipResult } from "../../lib/gossip/result.ts";
 import { CurveSketch } from "../../ui/web/curve_sketch.ts";
 import { type Html, html } from "../../ui/web/html.ts";
 import { coverageByAgeChart, observationCharts } from "../../ui/web/observation_charts.ts";
@@ -94,9 +94,11 @@ function curvesOf({ name, run, outcome }: PlayedRun, previous?: GossipResult): H
   const sentences = describeDeliveries(deliveries).map(
     ([label, text]) => `${capitalize(label)}: ${text}. `,
   );
+  const sizes = describeDeclaredSizes(outcome.result!);
   return html`${observed}
     <p class="hint">
-      <strong>${name}</strong> ${sentences} ${payloadMessages === 0 && `Note: ${NO_WORD_SENT}.`}
+      <strong>${name}</strong> ${sentences} ${sizes && `Sizes were ${sizes}.`}
+      ${payloadMessages === 0 && `Note: ${NO_WORD_SENT}.`}
     </p>
     <div class="curves">
       ${coverageByAgeChart(deliveries.coverageMs, previous?.deliveries?.coverageMs)}

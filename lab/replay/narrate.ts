@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { quote, ranges } from "../../lib/format.ts";
+import { pluralize, quote, ranges } from "../../lib/format.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import type { MessageStep, SimulationStep } from "../simulator/step.ts";
@@ -34,7 +34,7 @@ function describeStep(step: SimulationStep, plan: FaultPlan): string {
     case "tick-lost":
       return `${robotName(step.robot)} misses a tick`;
     case "sent":
-      return `${robotName(step.robot)} sends ${robotName(step.peer)} ${formatMessage(step)}`;
+      return `${robotName(step.robot)} sends ${robotName(step.peer)} ${formatMessage(step)}${step.isSizeDeclared ? `, declared as ${pluralize(step.bytes!, "byte")}` : ""}`;
     case "lost":
       return `${formatRoute(step)} is dropped: ${formatRule(step.rule, plan)}`;
     case "rejected":

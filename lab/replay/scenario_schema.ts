@@ -121,6 +121,7 @@ export const robotScenario = z
       ...COMMON_FIELDS,
       ...plainFields,
       words: integer(...SETTINGS.words.range),
+      hasFixedLimit: z.boolean("true or false").exactOptional(),
       fileBytes: integer(1, WORDS_MAX * CHUNK_BYTES_MAX).exactOptional(),
       wordBytes: integer(1, CHUNK_BYTES_MAX).exactOptional(),
       protocol,

@@ -6,8 +6,8 @@
 import { DEFAULT_PROTOCOL, type ProtocolChoice } from "../../robots/protocols/choice.ts";
 import type { WordStream } from "../../lib/gossip/deliveries.ts";
 import type { TopologyChoice } from "../../lib/gossip/topology.ts";
-import type { FaultPlan } from "../../lib/faults/plan.ts";
-import { COMMON_DEFAULTS, type Scenario } from "../../lib/simulation/scenario.ts";
+import { DELAY_MS_MAX, type FaultPlan } from "../../lib/faults/plan.ts";
+import { COMMON_DEFAULTS, type Scenario, VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
 import {
   plainSettings,
   SETTINGS,
@@ -85,6 +85,13 @@ export interface RobotScenario extends Scenario, PlainSettings<"simulated"> {
   /** Convergence deadline, in gossip periods after {@linkcode faultsMs}. @default 80 */
   readonly convergenceRoundsMax: number;
   /**
+   * Whether the user has set the deadline or the time limit. Otherwise, it grows with the time that
+   * messages with a declared size need for their upload. It matters only with limited bandwidth.
+   *
+   * @default false
+   */
+  readonly hasFixedLimit?: boolean;
+  /**
    * Gossip ticks to skip. The shrinker sets this field when it reduces a failing scenario.
    *
    * @default []
@@ -114,6 +121,16 @@ export const DEFAULT_SCENARIO: RobotScenario = {
  */
 export function convergenceRounds(robots: number): number {
   return 40 + 10 * Math.ceil(Math.log2(Math.max(robots, 2)));
+}
+
+/**
+ * Returns how far declared sizes can extend the time limit of a run whose faults never end. The rest of
+ * virtual time is kept for the events that the last round and the faults schedule.
+ */
+export function timeLimitMsMax(scenario: RobotScenario): number {
+  const { faultsMs, gossipMs, network, hasFixedLimit } = scenario;
+  if (hasFixedLimit || network?.mbitPerSec === undefined) return faultsMs;
+  return Math.max(faultsMs, Math.floor(VIRTUAL_MS_MAX - DELAY_MS_MAX - 2 * gossipMs));
 }
 
 /** Returns the latency of a scenario's links or, if it has none, the range of its messages. */

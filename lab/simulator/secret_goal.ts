@@ -17,6 +17,7 @@ import {
   type WorldState,
 } from "./goal.ts";
 import { ResultPublishing } from "./result_publishing.ts";
+import { timeLimitMsMax } from "./scenario.ts";
 import { WHEEL_US_MAX } from "./timing_wheel.ts";
 import { describeCongestion } from "../../lib/gossip/network.ts";
 
@@ -315,18 +316,24 @@ export class SecretGoal implements RunGoal {
     const rounds = Math.max(this.#options.scenario.convergenceRoundsMax, 1);
     return (
       Math.max(this.#healUs, delayedUs, Math.round(this.#crashes.lastMs * 1000)) +
-      rounds * this.#gossipUs
+      rounds * this.#gossipUs +
+      this.#world.medium.extraTimeUs
     );
   }
 
-  /** Returns the deadline, or the end of virtual time if that comes first, as on a large ring. */
+  /** Returns the time limit or the deadline, or the end of virtual time if that comes first, as on a large ring. */
   #endUs(): number {
+    const { neverHeals, medium } = this.#world;
+    if (neverHeals)
+      return Math.min(
+        this.#healUs + medium.extraTimeUs,
+        1000 * timeLimitMsMax(this.#options.scenario),
+      );
     return Math.min(this.#deadlineUs(), WHEEL_US_MAX - this.#gossipUs - END_MARGIN_US);
   }
 
   #end(): void {
-    if (this.#world.neverHeals || this.#world.nowUs >= this.#endUs())
-      this.#finished = this.#hasTimedOut = true;
+    if (this.#world.nowUs >= this.#endUs()) this.#finished = this.#hasTimedOut = true;
     else this.#options.wheel.schedule(this.#endUs() + LOOKAHEAD_US, EVENT.end, 0, 0);
   }
 

@@ -24,8 +24,12 @@ export type SimulationStep = { readonly atMs: number } & (
   | { readonly kind: "crash-stopped"; readonly robot: number; readonly rule: number }
   | { readonly kind: "ticked"; readonly robot: number }
   | { readonly kind: "tick-lost"; readonly robot: number }
-  /** `bytes` is the size of the encoded message. Present only when simulating the `secret` system. */
-  | ({ readonly kind: "sent"; readonly bytes?: number } & MessageStep)
+  /** `bytes` is the declared or else the encoded size. Present only when simulating the `secret` system. */
+  | ({
+      readonly kind: "sent";
+      readonly bytes?: number;
+      readonly isSizeDeclared?: true;
+    } & MessageStep)
   /** A message was dropped by the fault rule at index `rule`. */
   | ({ readonly kind: "lost"; readonly rule: number } & MessageStep)
   /** A message was rejected by a fault rule that simulates a full inbox. */

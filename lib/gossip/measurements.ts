@@ -74,7 +74,7 @@ export class TimelineSample {
   ticks = 0;
   /** Messages sent, including those that were lost, and excluding injected duplicates. */
   messages = 0;
-  /** Encoded size of those messages. */
+  /** Size of those messages: the declared one, or else the encoded one. */
   bytes = 0;
   /** Number of those messages that carried words. */
   payloadMessages = 0;
@@ -97,7 +97,7 @@ export class TimelineSample {
     this.atMs = atMs;
   }
 
-  /** Counts a sent message, given its encoded size. */
+  /** Counts a sent message, given its declared or encoded size. */
   countSend(bytes: number, hasWords: boolean): void {
     if (hasWords) this.payloadMessages += 1;
     this.messages += 1;
@@ -126,6 +126,12 @@ type CounterName = Exclude<keyof TimelineSample, "atMs" | "add" | `count${string
 const COUNTERS = Object.keys(new TimelineSample(0)).filter(
   (name) => name !== "atMs",
 ) as CounterName[];
+
+/**
+ * An event has 32 bits for each number, and declared sizes can add up to more. The multiples of this
+ * unit in a sample's bytes therefore follow its counters as a further number.
+ */
+const BYTES_CARRY_UNIT = 2 ** 30;
 
 /** A timeline gets ten times coarser after this many periods, so a day has fewer than 50,000. */
 const PERIODS_MAX = 10_000;
@@ -159,7 +165,13 @@ export class GossipTimeline {
   drain(nowMs: number): number[] {
     return this.samples
       .splice(0)
-      .flatMap((sample) => [nowMs - sample.atMs, ...COUNTERS.map((name) => sample[name])])
+      .flatMap((sample) => [
+        nowMs - sample.atMs,
+        ...COUNTERS.map((name) =>
+          name === "bytes" ? sample.bytes % BYTES_CARRY_UNIT : sample[name],
+        ),
+        Math.floor(sample.bytes / BYTES_CARRY_UNIT),
+      ])
       .map(Math.round);
   }
 }
@@ -170,9 +182,10 @@ export function* samplesOf(event: {
   readonly atMs?: number | null;
 }): Generator<TimelineSample> {
   const samples = event.samples ?? [];
-  for (let i = 0; i + COUNTERS.length < samples.length;) {
+  for (let i = 0; i + COUNTERS.length + 1 < samples.length;) {
     const sample = new TimelineSample((event.atMs ?? 0) - samples[i++]!);
     for (const name of COUNTERS) sample[name] = samples[i++]!;
+    sample.bytes += samples[i++]! * BYTES_CARRY_UNIT;
     yield sample;
   }
 }

@@ -33,8 +33,20 @@ export const REGIONS_MAX = 64;
 /** The capacity of an upload queue in messages, which is Linux's default `txqueuelen`. */
 export const UPLOAD_MESSAGES_MAX = 1000;
 
-/** The capacity of an upload queue in bytes: room to send a word of 64 KiB to 250 neighbors. */
+/**
+ * The capacity of an upload queue in encoded bytes: room to send a word of 64 KiB to 250 neighbors.
+ * It bounds memory, so a declared size does not count.
+ */
 export const UPLOAD_BYTES_MAX: number = 16 * 1024 * 1024;
+
+/** The largest size that a message can declare. It takes 8 s at 1 Gbit/s. */
+const SIZE_BYTES_MAX = 1_000_000_000;
+
+/**
+ * The longest transmission of a declared size. A simulation has time for only two of them, and a full
+ * queue of them still fits in the 32 bits of a timer.
+ */
+const TRANSMISSION_MINUTES_MAX = 30;
 
 /**
  * A run may end while some message is being transmitted. Only one that needs longer than this to
@@ -87,6 +99,7 @@ export interface UploadCounts {
 /** A message in an upload queue. */
 export interface Upload<Message = unknown> {
   readonly message: Message;
+  /** The encoded size. */
   readonly bytes: number;
   readonly sentAtMs: number;
   /** The time at which its last byte has been transmitted. */
@@ -130,8 +143,19 @@ export class UploadQueues<Message> {
     this.#streamMs = (stream?.everyMs ?? 0) * wordCount;
   }
 
-  /** Queues a message, or returns `undefined` if the robot's queue is full. */
-  add(robot: number, message: Message, bytes: number, nowMs: number): Upload<Message> | undefined {
+  /**
+   * Queues a message, or returns `undefined` if the robot's queue is full.
+   *
+   * @param bytes The encoded size, which takes room in the queue.
+   * @param sizeBytes The declared size, which determines the transmission time.
+   */
+  add(
+    robot: number,
+    message: Message,
+    bytes: number,
+    nowMs: number,
+    sizeBytes: number = bytes,
+  ): Upload<Message> | undefined {
     let queue = this.#queues.get(robot);
     if (queue === undefined)
       this.#queues.set(robot, (queue = { uploads: [], bytes: 0, streamLoadMs: 0 }));
@@ -140,7 +164,7 @@ export class UploadQueues<Message> {
       queue.bytes -= uploads.shift()!.bytes;
     if (uploads.length === UPLOAD_MESSAGES_MAX || queue.bytes + bytes > UPLOAD_BYTES_MAX)
       return undefined;
-    const durationMs = transmissionMs(bytes, this.#mbitPerSec);
+    const durationMs = transmissionMs(sizeBytes, this.#mbitPerSec);
     if (nowMs >= this.#streamStartMs && nowMs < this.#streamStartMs + this.#streamMs)
       queue.streamLoadMs += durationMs;
     const upload = {
@@ -176,9 +200,20 @@ export class UploadQueues<Message> {
 }
 
 /** Returns the time that an upload needs for a number of bytes, which is 0 without a limit. */
-/** Returns the time that an upload takes to send this many bytes. */
 export function transmissionMs(bytes: number, mbitPerSec = Infinity): number {
   return (8 * bytes) / (1000 * mbitPerSec);
+}
+
+/** @throws Error if a message cannot declare this size at the given bandwidth. */
+export function checkDeclaredSize(sizeBytes: number, mbitPerSec: number | undefined): void {
+  if (!Number.isInteger(sizeBytes) || sizeBytes < 0 || sizeBytes > SIZE_BYTES_MAX)
+    throw new Error(
+      `sizeBytes must be an integer from 0 to ${formatThousands(SIZE_BYTES_MAX)}, got ${quote(sizeBytes)}`,
+    );
+  if (transmissionMs(sizeBytes, mbitPerSec) > TRANSMISSION_MINUTES_MAX * 60_000)
+    throw new Error(
+      `a message with sizeBytes ${formatThousands(sizeBytes)} takes over ${TRANSMISSION_MINUTES_MAX} minutes to transmit at ${bandwidthArgument(mbitPerSec!)}; declare a smaller size, or raise --bandwidth`,
+    );
 }
 
 /** Returns the one-way latency in milliseconds between two robots, given their zero-based indexes. */
@@ -358,6 +393,7 @@ export function describeCongestion(counts: UploadCounts | undefined): string | u
       `${pluralize(saturated, "robot")} could not upload as fast as the stream required`,
     dropped > 0 && `full upload queues dropped ${pluralize(dropped, "message")}`,
     backlog > 0 && `the queues still held ${pluralize(backlog, "message")} at the end`,
+    dropped > 0 && "send fewer messages at once, or raise --bandwidth",
   ].filter(Boolean);
   return symptoms.length > 0 ? `the bandwidth was exceeded: ${symptoms.join("; ")}` : undefined;
 }

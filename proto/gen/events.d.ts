@@ -51,6 +51,8 @@ export namespace hearsay {
             ignoresTicks: boolean;
             messageWaits: number[];
             publicationWaits: number[];
+            declaredSizes: number;
+            declaredUploadMsMax: number;
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -98,6 +100,8 @@ export namespace hearsay {
                 ignoresTicks?: (boolean|null);
                 messageWaits?: (number[]|null);
                 publicationWaits?: (number[]|null);
+                declaredSizes?: (number|null);
+                declaredUploadMsMax?: (number|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = hearsay.v1.Event.$Properties;

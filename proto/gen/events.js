@@ -72,6 +72,8 @@ export const hearsay = $root.hearsay = (() => {
              * @property {boolean|null} [ignoresTicks] Event ignoresTicks
              * @property {Array.<number>|null} [messageWaits] Event messageWaits
              * @property {Array.<number>|null} [publicationWaits] Event publicationWaits
+             * @property {number|null} [declaredSizes] Event declaredSizes
+             * @property {number|null} [declaredUploadMsMax] Event declaredUploadMsMax
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -442,6 +444,22 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.publicationWaits = $util.emptyArray;
 
             /**
+             * Event declaredSizes.
+             * @member {number} declaredSizes
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.declaredSizes = 0;
+
+            /**
+             * Event declaredUploadMsMax.
+             * @member {number} declaredUploadMsMax
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.declaredUploadMsMax = 0;
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -553,6 +571,10 @@ export const hearsay = $root.hearsay = (() => {
                 if (m.publicationWaits != null && m.publicationWaits.length) {
                     w.uint32(/* id 42, wireType 2 =*/338).uint32s(m.publicationWaits);
                 }
+                if (m.declaredSizes != null && $Object.hasOwnProperty.call(m, "declaredSizes") && m.declaredSizes !== 0)
+                    w.uint32(/* id 43, wireType 0 =*/344).uint32(m.declaredSizes);
+                if (m.declaredUploadMsMax != null && $Object.hasOwnProperty.call(m, "declaredUploadMsMax") && !$Object.is(m.declaredUploadMsMax, 0))
+                    w.uint32(/* id 44, wireType 1 =*/353).double(m.declaredUploadMsMax);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -978,6 +1000,24 @@ export const hearsay = $root.hearsay = (() => {
                             if (!(m.publicationWaits && m.publicationWaits.length))
                                 m.publicationWaits = [];
                             m.publicationWaits.push(r.uint32());
+                            continue;
+                        }
+                    case 43: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.uint32())
+                                m.declaredSizes = v;
+                            else
+                                delete m.declaredSizes;
+                            continue;
+                        }
+                    case 44: {
+                            if (u !== 1)
+                                break;
+                            if (!$Object.is(v = r.double(), 0))
+                                m.declaredUploadMsMax = v;
+                            else
+                                delete m.declaredUploadMsMax;
                             continue;
                         }
                     }

@@ -33,7 +33,7 @@ export const RESERVED_NAMES: ReadonlySet<string> = new Set([
   ...CURVE_COLUMNS,
   ...listSettings().map(settingColumn),
   ..."mode status cut_off overload survivors directory command".split(" "),
-  ..."uploads_dropped uploads_backlog uploads_saturated".split(" "),
+  ..."uploads_dropped uploads_backlog uploads_saturated declared_sizes".split(" "),
   ..."rounds messages_per_robot bytes_per_robot".split(" "),
 ]);
 

@@ -166,7 +166,15 @@ export interface ProtocolPayload<Data = unknown> {
   readonly indexes?: Iterable<number> | undefined;
   /** A JSON value of at most 64 KiB, such as a hop count or a membership table. */
   readonly data?: Data | undefined;
-  /** The size of the whole modeled message, which replaces the encoded size. It is not transmitted. */
+  /**
+   * The size in bytes of the whole message that this one models, such as a block of 1 MB. It replaces
+   * the encoded size in the measurements and under `--bandwidth`. Nothing more is transmitted, the
+   * recipient does not see it, and the limits on `words` and `data` still apply.
+   *
+   * It must be an integer from 0 to 1,000,000,000, and take at most 30 minutes at the bandwidth.
+   *
+   * @default the encoded size
+   */
   readonly sizeBytes?: number | undefined;
 }
 

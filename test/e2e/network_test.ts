@@ -5,10 +5,13 @@ import { expect, test } from "vitest";
 
 import type { RunResult } from "../../coordinator/results/run_result.ts";
 import { linkLatency } from "../../lib/gossip/network.ts";
+import { PACKAGE_ROOT } from "../../lib/platform/paths.ts";
 import { experiment } from "../cli/experiment/support.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { hearsay, onSharedRedis, tempDirectory } from "../support/hearsay.ts";
 import { freshRun } from "../support/redis.ts";
+
+const BLOCK = join(PACKAGE_ROOT, "docs/examples/block.mjs");
 
 function directoryWith(matrix = "from,a,b\na,1,150\nb,5,1\n"): string {
   const cwd = tempDirectory();
@@ -129,3 +132,108 @@ test("an experiment compares networks, marks congestion, and notices an edited m
   const edited = await experiment(options, cwd);
   expect(Number(edited.rows[3]!["time_ms"])).toBeGreaterThan(1800);
 });
+
+/** Simulates the flooding of one block on a star, whose hub is r1. */
+function simulateBlock(options: string, protocol = BLOCK) {
+  const settings = `--topology star --words 1 --latency 10ms --jobs 1 ${options}`;
+  return hearsayInProcess(["sim", "--protocol", protocol, ...settings.split(" ")]);
+}
+
+/** Returns a copy of the example with one change. */
+function editedBlock(text: string, replacement: string): string {
+  const path = join(tempDirectory(), "block.mjs");
+  writeFileSync(path, readFileSync(BLOCK, "utf8").replace(text, replacement));
+  return path;
+}
+
+// The last two take longer than the time limit and the deadline that follow from encoded sizes.
+test.for<[robots: number, source: string, mbitPerSec: number, hasPromise: boolean]>([
+  [101, "r1", 100, false],
+  [21, "r7", 20, true],
+  [3, "r2", 0.005, false],
+  [11, "r1", 0.1, true],
+])(
+  "a block of 1 MB floods a simulated star of %d from %s at %d Mbit/s as the formula says",
+  async ([robots, source, mbitPerSec, hasPromise]) => {
+    const { code, stdout, stderr } = await simulateBlock(
+      `--robots ${robots} --sources ${source} --bandwidth ${mbitPerSec}Mbit --json`,
+      editedBlock("false", String(hasPromise)),
+    );
+    expect(code, stderr).toBe(0);
+    const { measurements, uploads, messagesWithDeclaredSize } = JSON.parse(stdout) as RunResult;
+    const expectedMs = ((robots - 1) * 8000) / mbitPerSec + (source === "r1" ? 10 : 20);
+    expect(Math.abs(measurements!.all!.timeMs / expectedMs - 1)).toBeLessThan(0.01);
+    expect(measurements!.end.bytesPerRobot).toBeCloseTo((1e6 * (robots - 1)) / robots, 2);
+    expect(uploads).toEqual({ dropped: 0, backlog: 0, saturated: 0 });
+    expect(messagesWithDeclaredSize).toBe(robots - 1);
+  },
+);
+
+test.for<[options: string, code: number, summary: string]>([
+  ["--seeds 2", 0, "sizes       declared by the protocol for all messages"],
+  ["--robots 1002 --bandwidth 1Gbit", 0, "dropped 1 message; send fewer messages at once"],
+  ["--bandwidth 1Mbit --timeout 10s", 3, "the queues still held 8 messages"],
+  // The second block would arrive after the end of virtual time, which is not a die-out.
+  ["--robots 4 --bandwidth 5kbit", 3, "1 run did not finish in time"],
+])(
+  "sim with declared sizes and %s exits with %d, and says %s",
+  async ([options, code, summary]) => {
+    const result = await simulateBlock(`--sources r1 ${options}`);
+    expect(result).toMatchObject({ code, stdout: expect.stringContaining(summary) });
+  },
+);
+
+test("faults that never end go on while declared sizes extend the time limit", async () => {
+  const plan = join(tempDirectory(), "plan.json");
+  writeFileSync(plan, '{ "rules": [{ "kind": "pause", "everyMs": 10000, "forMs": 10 }] }');
+  const options = `--sources r1 --robots 3 --bandwidth 5kbit --faults ${plan} --json`;
+  const { stdout, stderr } = await simulateBlock(options);
+  expect(stderr).toBe("");
+  // The two blocks take 3,200 s, which is far beyond the default limit.
+  expect(JSON.parse(stdout).faultsFired.pause).toBeGreaterThan(250);
+});
+
+test.for<[size: string, problem: string]>([
+  ...["-1", "1.5", "NaN", '"1MB"', "null", "1e+18"].map((size): [string, string] => [
+    size,
+    `sizeBytes must be an integer from 0 to 1,000,000,000, got ${size}`,
+  ]),
+  [
+    "1e9",
+    "takes over 30 minutes to transmit at 1Mbit; declare a smaller size, or raise --bandwidth",
+  ],
+])("the declared size %s gets one error with the file and line", async ([size, problem]) => {
+  const file = editedBlock("[word], sizeBytes", `[word], sizeBytes: ${size}`);
+  const { code, stderr } = await simulateBlock("--bandwidth 1Mbit", file);
+  expect([code, stderr.trimEnd().split("\n").length]).toEqual([2, 1]);
+  expect(stderr).toContain(problem);
+  expect(stderr).toContain("block.mjs:8)");
+});
+
+// The transmissions take 8 s in all, so a busy machine may add 800 ms.
+test.for(["1", "3"])(
+  "a block floods a real star as the formula says, with %s robots per process",
+  async (robotsPerProcess) => {
+    const cwd = tempDirectory();
+    const run = freshRun();
+    // The hub sends 4 GB at once, which is more than an event's numbers hold.
+    const settings = `--topology star --robots 6 --robots-per-process ${robotsPerProcess} --words 1 --sources r2 --bandwidth 5Gbit --wait-for-all --json`;
+    const { code, stdout, stderr } = await hearsay(
+      [
+        "run",
+        "--protocol",
+        `${BLOCK}:sizeBytes=1000000000`,
+        ...settings.split(" "),
+        ...onSharedRedis(run, cwd),
+      ],
+      { cwd },
+    );
+    expect(code, stderr).toBe(0);
+    const { measurements, messagesWithDeclaredSize } = JSON.parse(stdout) as RunResult;
+    expect(Math.abs(measurements!.all!.timeMs / 8000 - 1)).toBeLessThan(0.1);
+    expect(measurements!.end.bytesPerRobot).toBeCloseTo(5e9 / 6, 2);
+    expect(messagesWithDeclaredSize).toBe(5);
+    const page = readFileSync(join(cwd, run, "report.html"), "utf8");
+    expect(page).toContain("Sizes were declared by the protocol for all messages");
+  },
+);

@@ -22,7 +22,7 @@ export function recount(
   settings: RecountSettings,
 ): Record<string, string | number | undefined> {
   const { robots, words, targetCoverage, promisesConvergence } = settings;
-  const { survivors, steps } = readSurvivors(trace, robots);
+  const { all, survivors, steps } = readSurvivors(trace, robots);
   const { history, everKnown, everComplete } = replay(steps, words);
   const at = (coverage: number) =>
     history.find(({ holders }) => holders / survivors.size >= coverage);
@@ -52,6 +52,7 @@ export function recount(
     ] as const;
   });
   return {
+    ...declaredSizesOf(all),
     status: target ? "converged" : isDisconnected ? "disconnected" : "died-out",
     survivors: survivors.size,
     cost_period: promisesConvergence ? "to-converge" : "total",
@@ -69,7 +70,7 @@ export function recount(
 }
 
 /** Returns each measured column of an observed run, except for its status. */
-export function recountObserved(trace: string, robots: number): Record<string, number> {
+export function recountObserved(trace: string, robots: number): Record<string, string | number> {
   const { all, survivors, steps } = readSurvivors(trace, robots);
   const last = all.findLast(({ kind }) => kind === "observed")!;
   const totals = replay(
@@ -79,6 +80,7 @@ export function recountObserved(trace: string, robots: number): Record<string, n
   const perSurvivor = (count: number) => Math.round((1000 * count) / survivors.size) / 1000;
   return {
     ...last.values,
+    ...declaredSizesOf(all),
     missing_reports: 0,
     survivors: survivors.size,
     rounds: perSurvivor(totals.ticks),
@@ -177,6 +179,7 @@ export function recountStream(
     return latencyMs === Infinity ? "Inf" : round(latencyMs);
   };
   return {
+    ...declaredSizesOf(all.filter(({ atMs }) => atMs <= endMs)),
     status: "measured",
     survivors: survivors.size,
     delivered: count / sorted.length,
@@ -191,6 +194,12 @@ export function recountStream(
 export function publishersOf(trace: string): Set<string> {
   const publications = readSurvivors(trace, 0).all.filter(({ kind }) => kind === "published");
   return new Set(publications.map(({ robot, word }) => `${robot} ${word}`));
+}
+
+/** Returns the column `declared_sizes`, which only runs with such messages have. */
+function declaredSizesOf(steps: readonly Step[]): { declared_sizes?: string } {
+  const flags = steps.filter(({ kind }) => kind === "sent").map((step) => step.isSizeDeclared);
+  return flags.includes(true) ? { declared_sizes: flags.includes(undefined) ? "some" : "all" } : {};
 }
 
 function round(value: number): number {
@@ -217,6 +226,7 @@ interface Step {
   readonly name?: string;
   readonly word?: number;
   readonly bytes?: number;
+  readonly isSizeDeclared?: true;
   readonly values?: Readonly<Record<string, number>>;
 }
 

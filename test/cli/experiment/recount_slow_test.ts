@@ -147,6 +147,53 @@ test("the rows of a stream to 1,000 robots match their traces", LONG, async () =
   expect(await compareStreams(1000, `${faults} --seeds 1`)).toEqual(["measured"]);
 });
 
+test.each(["words", "stream", "observer"])(
+  "the rows of runs with declared sizes and %s match their traces",
+  async (kind) => {
+    const cwd = tempDirectory();
+    writeFileSync(
+      join(cwd, "sized.mjs"),
+      `export default {
+      ${kind === "observer" ? "observe: () => () => ({ one: 1 })" : "promisesConvergence: false"},
+      parameters: { isMixed: false },
+      start(robot, { isMixed }) {
+        function forward(words) {
+          for (const peer of robot.neighbors) {
+            const sizeBytes = isMixed && peer % 2 === 0 ? undefined : 1e8 * (peer - 1);
+            robot.send(peer, "block", { words, sizeBytes });
+          }
+        }
+        ${kind === "stream" ? "" : "forward(robot.known);"}
+        return {
+          onMessage: ({ learned }) => learned.length > 0 && forward(learned),
+          ${kind === "observer" ? "report: () => 0" : ""}
+        };
+      },
+    };`,
+    );
+    const stream = { robots: 8, words: 3, everyMs: 150, warmUpMs: 1000, coolDownMs: 5000 };
+    const options =
+      kind === "stream" ? " --words 3 --publish-every 150ms --warm-up 1s --cool-down 5s" : "";
+    const { rows } = await experiment(
+      `--protocol sized.mjs,sized.mjs:isMixed=true --robots 8 --loss 0.1 --seeds ${runs(1, 20)} --jobs 1${options}`,
+      cwd,
+    );
+    expect(new Set(rows.map((row) => row["declared_sizes"]))).toEqual(new Set(["all", "some"]));
+    for (const { protocol_isMixed: _, ...row } of rows) {
+      const args = [...row["command"]!.split(" ").slice(1), "--trace", "--json"];
+      const { stdout } = await hearsayInProcess(args, { cwd });
+      const gossip = { promisesConvergence: false, hasTicks: false, isCutOff: false, upkeep: [] };
+      const expected =
+        kind === "observer"
+          ? { ...recountObserved(stdout, 8), status: "measured" }
+          : kind === "stream"
+            ? recountStream(stdout, stream, publishersOf(stdout), gossip)
+            : recount(stdout, { ...gossip, robots: 8, words: 1, targetCoverage: 1, edges: [] });
+      expect(measuredCells(row), row["command"]).toEqual(measuredCells(expected));
+    }
+  },
+);
+
 /** Checks each row of an experiment with all protocols in a stream, and returns the distinct statuses. */
 async function compareStreams(robots: number, options: string): Promise<string[]> {
   const stream = { robots, words: 7, everyMs: 150, warmUpMs: 3000 };

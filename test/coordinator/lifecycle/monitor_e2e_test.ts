@@ -262,6 +262,15 @@ describe("the timeout", () => {
     expect(termination.end?.cause).toBe("timeout");
   });
 
+  test("waits for the upload of a declared size", async () => {
+    const { poll, termination } = await setUp({}, 60_000);
+    await poll(0, { kind: "measured", robot: r1, generation: 1, declaredUploadMsMax: 20_000 });
+    for (let i = 0; i < 13; i++) await poll(9000);
+    expect(termination.end).toBeUndefined();
+    await poll(9000);
+    expect(termination.end?.cause).toBe("timeout");
+  });
+
   test("leaves a coordinator 10 s to catch up after each suspension", async () => {
     const { poll, termination } = await setUp({}, 60_000);
     await poll(600_000);

@@ -88,6 +88,15 @@ test("names the faults if gossip stalls although every word is available", () =>
   );
 });
 
+test("does not take the upload of a declared size for a stall", () => {
+  const [short, long] = [1000, 60_000].map((declaredUploadMsMax) =>
+    diagnose([6, 6], {}, {}, [
+      { kind: "measured", robot: "r1", generation: 1, declaredUploadMsMax },
+    ]),
+  );
+  expect([short?.cause, long]).toEqual(["no-progress", undefined]);
+});
+
 test("does not count the words that a robot other than the best one has learned", () => {
   const [none, all] = [Uint8Array.of(0, 0), Uint8Array.of(0xff, 1)].map((bitset) =>
     diagnose([6, 6], { unattended: R3, plan: PARTITION }, {}, [

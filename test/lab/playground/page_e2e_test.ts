@@ -487,6 +487,12 @@ describe("playground editor", () => {
     await expectText(page, "#command", /flood.ts.*--publish-every 200ms/);
   });
 
+  it("says that the bytes of a draft's stream count declared sizes", async () => {
+    const { page } = await open("protocol=flood&isEditing=true&publishEveryMs=200");
+    await runDraft(page, SOURCES["flood"]!.replace("words: batch", "words: batch, sizeBytes: 1e6"));
+    await expectText(page, "#curves", "Sizes were declared by the protocol for all messages");
+  });
+
   it("a draft that sends rounded logarithms has the same trace in a terminal", async () => {
     const { page } = await open(`${EDITING}&robots=40`);
     await pauseAtStart(page);

@@ -143,6 +143,12 @@ describe("UploadQueues", () => {
     expect([0, 0.5, (1.5 * bytes) / 1000].map(countAccepted)).toEqual([capacity, 0, 1]);
   });
 
+  test("takes the transmission time from a declared size, and the room from the encoded one", () => {
+    const queues = new UploadQueues<null>(MBIT_PER_SEC);
+    const uploads = Array.from({ length: 2000 }, () => queues.add(0, null, 50, 0, 1_000_000));
+    expect(uploads.findLast(Boolean)!.leavesAtMs).toBe(1000 * UPLOAD_MESSAGES_MAX);
+  });
+
   test("discards only the messages that had not left at a crash", () => {
     const queues = new UploadQueues<string>(MBIT_PER_SEC);
     for (const name of "abc") queues.add(0, name, 1000, 0);
