@@ -493,6 +493,23 @@ describe("playground editor", () => {
     await expectText(page, "#curves", "Sizes were declared by the protocol for all messages");
   });
 
+  it.for([
+    { stream: 200, text: "Delivered: 100%" },
+    { stream: 0, text: "every robot got the secret" },
+  ])("shows a draft's words beside its observer's numbers: $text", async ({ stream, text }) => {
+    const { page } = await open(`protocol=flood&isEditing=true&publishEveryMs=${stream}`);
+    await runDraft(
+      page,
+      `import { flood } from "hearsay/protocol";
+      export default { ...flood,
+        start: (robot) => ({ ...flood.start(robot, {}), report: () => robot.known.length }),
+        observe: () => (reports) => ({ fewest: Math.min(...reports.values()) }) };`,
+    );
+    await expectText(page, "#curves", "fewest");
+    await expectText(page, "#curves", text);
+    await expectDownloadRepeats(page);
+  });
+
   it("a draft that sends rounded logarithms has the same trace in a terminal", async () => {
     const { page } = await open(`${EDITING}&robots=40`);
     await pauseAtStart(page);
