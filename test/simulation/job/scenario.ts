@@ -166,14 +166,14 @@ function withObserver(scenario: JobScenario): JobScenario {
   };
 }
 
-/** Draws the words of an observed run, and the way in which it ends. */
+/** Draws the words of an observed run, and the way in which it ends, unless a focus has. */
 function withObservedWords(scenario: JobScenario, random: Random): JobScenario {
   const { groupCount, robotsPerProcess, crashStop } = scenario;
   const survivors = groupCount * robotsPerProcess - (crashStop?.robots.length ?? 0);
   const isDoneEarly = random() < 0.4;
   const observedWords = pick(random, [undefined, "at-once", "stream", "stream"] as const);
   // A stream needs a robot to deliver to.
-  return { ...scenario, isDoneEarly, ...(observedWords && survivors > 1 && { observedWords }) };
+  return { isDoneEarly, ...(observedWords && survivors > 1 && { observedWords }), ...scenario };
 }
 
 /** Draws any deployment with permanent crashes. */
