@@ -7,7 +7,7 @@
  * @module
  */
 import * as builtIns from "./mod.ts";
-import { copySource, linkCopy } from "./robot_copies.ts";
+import { createCopyFunctions } from "./robot_copies.ts";
 
 /** Runs a file's code with fresh variables, given the namespaces of the files that come before it. */
 export type FileFunction = (files: readonly unknown[]) => unknown;
@@ -56,8 +56,7 @@ export function bindGlobals(
     console,
     // All robots and runs of a process share the built-in protocols.
     __builtIns: deepFreeze({ ...builtIns }),
-    __copySource: copySource,
-    __linkCopy: linkCopy,
+    ...createCopyFunctions(),
   };
   for (const [key, advice] of Object.entries(FORBIDDEN_GLOBALS)) globals[key] = forbid(key, advice);
   // Parameters hide the forbidden globals, but strict code cannot have a parameter named `eval`.

@@ -1,7 +1,7 @@
 /**
  * Makes `{ ...robot, send }` work. A plain spread would copy the current values of `nowMs`, `known` and
  * `neighbors`, and a wrapped protocol would never see them change. file_syntax.ts therefore rewrites
- * that expression as `linkCopy({ ...copySource(robot), send })`, and `Object.assign` in the same way.
+ * that expression as `__linkCopy({ ...__copySource(robot), send })`, and `Object.assign` likewise.
  *
  * @module
  */
@@ -26,7 +26,7 @@ const FIXED_MEMBERS = [
 /** Takes the place of a live member in an unfinished copy, unless a later property overrides it. */
 const PLACEHOLDER = Symbol("placeholder");
 
-/** Any other way of copying a robot reads this property, and so fails instead of losing members. */
+/** Every way of copying a robot reads this property, unless it has been rewritten. */
 const GUARD = "liveMembers";
 
 const GUARD_DESCRIPTOR: PropertyDescriptor = {
@@ -50,21 +50,32 @@ const LIVE_DESCRIPTORS = LIVE_MEMBERS.map((key): [string, PropertyDescriptor] =>
   },
 ]);
 
-/** Marks an object as a robot, whose changing members come from `source`. */
-export function markRobot(robot: object, source: object): void {
-  Object.defineProperty(robot, SOURCE, { value: source, enumerable: false });
+/** The base of a robot and its copies. `instanceof` is several times faster than finding a property. */
+// oxlint-disable-next-line typescript/no-extraneous-class
+export abstract class CopyableRobot {}
+
+/** Makes it an error to copy a robot in a way that file_syntax.ts does not rewrite. */
+export function guardRobot(robot: object): void {
   Object.defineProperty(robot, GUARD, GUARD_DESCRIPTOR);
 }
 
-/** Returns the value whose properties a spread should copy, which differs only for a robot. */
-export function copySource(value: { [SOURCE]?: unknown } | null | undefined): unknown {
-  return value?.[SOURCE] === undefined ? value : standInFor(value);
-}
-
-/** Connects the result of a spread to the robot that it has copied, if any, and returns it. */
-export function linkCopy(copy: { [SOURCE]?: object }): object {
-  if (copy[SOURCE] !== undefined) connect(copy, copy[SOURCE]);
-  return copy;
+/** Creates the two functions that the rewritten code of one file calls. */
+export function createCopyFunctions() {
+  // Most files never copy a robot, and their spreads should not be slower than before.
+  let hasCopiedRobot = false;
+  return {
+    /** Returns the value whose properties a spread should copy, which differs only for a robot. */
+    __copySource: (value: unknown): unknown => {
+      if (!(value instanceof CopyableRobot)) return value;
+      hasCopiedRobot = true;
+      return standInFor(value as Record<string, unknown>);
+    },
+    /** Connects the result of a spread to the robot that it has copied, if any, and returns it. */
+    __linkCopy: (copy: { [SOURCE]?: object }): object => {
+      if (hasCopiedRobot && copy[SOURCE] !== undefined) connect(copy);
+      return copy;
+    },
+  };
 }
 
 function standInFor(robot: Record<PropertyKey, unknown>): object {
@@ -79,10 +90,13 @@ function standInFor(robot: Record<PropertyKey, unknown>): object {
   return standIn;
 }
 
-function connect(copy: object, robot: object): void {
+function connect(copy: object): void {
   for (const [key, descriptor] of LIVE_DESCRIPTORS) {
     if (Object.getOwnPropertyDescriptor(copy, key)?.value === PLACEHOLDER)
       Object.defineProperty(copy, key, descriptor);
   }
-  markRobot(copy, robot);
+  guardRobot(copy);
+  // The target of `Object.assign` may have a class of its own.
+  if (Object.getPrototypeOf(copy) === Object.prototype)
+    Object.setPrototypeOf(copy, CopyableRobot.prototype);
 }
