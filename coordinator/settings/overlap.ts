@@ -12,7 +12,7 @@ import { linkLatency, type NetworkSettings, transmissionMs } from "../../lib/gos
 import { robotName } from "../../lib/ids.ts";
 import { randomBelow, seededRandom } from "../../lib/random.ts";
 import { encodedBytesOf } from "../../robots/secret/flow_control.ts";
-import type { ProtocolChoice } from "../../robots/protocols/choice.ts";
+import { type ProtocolChoice, underlyingBuiltIn } from "../../robots/protocols/choice.ts";
 
 /**
  * Each late reply adds a push, and the residue is e to the power of minus the pushes per robot. A
@@ -42,7 +42,7 @@ export function describeOverlap(run: {
   readonly wordBytes?: number | undefined;
 }): string | undefined {
   const { protocol, robots, gossipMs, plan, stream, network, words, wordBytes = 0 } = run;
-  if (protocol.name !== "rumor" || protocol.sha256 !== undefined || robots < 2) return undefined;
+  if (underlyingBuiltIn(protocol) !== "rumor" || robots < 2) return undefined;
   // The seed is fixed, so that all runs of an experiment share one warning.
   const random = seededRandom("round trips");
   const rules = plan.rules.filter(({ kind }) => DELAY_KINDS.includes(kind));
@@ -55,7 +55,8 @@ export function describeOverlap(run: {
   }
 
   const { latency = { minMs: 0, maxMs: 0 }, mbitPerSec } = network ?? {};
-  const { k, fanout } = protocol.parameters as Record<"k" | "fanout", number>;
+  // A wrapper need not have these parameters. The lowest values cannot cause a false warning.
+  const { k = 1, fanout = 1 } = protocol.parameters as Partial<Record<"k" | "fanout", number>>;
   // A push carries all hot words, and each word stays hot for at least k rounds.
   const wordCount = stream ? Math.min(words, Math.ceil((k * gossipMs) / stream.everyMs)) : words;
   const pushBytes = encodedBytesOf({ wordCount, bytes: wordCount * wordBytes });

@@ -37,14 +37,20 @@ const CONSOLE_MESSAGES_MAX = 5000;
 export function compileDraft(name: string, text: string): ProtocolModule {
   try {
     const javaScript = stripTypes(text);
-    const { code } = translateFile({ name, text, javaScript, isMain: true, resolve: refuseFile });
+    const { code, builtIns } = translateFile({
+      name,
+      text,
+      javaScript,
+      isMain: true,
+      resolve: refuseFile,
+    });
     const run = bindGlobals(code, limitedConsole(), (body, parameters) =>
       // Unlike `new Function`, an indirect eval adds no lines before the body.
       // oxlint-disable-next-line no-eval
       globalThis.eval(`(function (${parameters.join()}) {${body}})\n//# sourceURL=${name}`),
     );
     // Any hash marks the protocol as a file. Only hosts and replay files compare its value.
-    return { name, sha256: "draft", evaluate: () => run([]) };
+    return { name, sha256: "draft", builtIns, evaluate: () => run([]) };
   } catch (error) {
     throw new InvalidValueError(describeLoadError(error, name));
   }

@@ -43,6 +43,7 @@ const protocol = z.strictObject(
     spreadsWords: z.literal(true).exactOptional(),
     isOverlay: z.literal(true).exactOptional(),
     sha256: z.string().exactOptional(),
+    wraps: z.string().exactOptional(),
   },
   "an object",
 );

@@ -22,6 +22,8 @@ export interface ProtocolSource {
   readonly code: string;
   /** The imported files, if any. Each comes after those that it imports itself. */
   readonly imports?: readonly ImportedSource[];
+  /** The built-in protocols that any of the files imports by name. */
+  readonly builtIns?: readonly string[];
 }
 
 /**
@@ -36,9 +38,15 @@ export type ImportedSource = { readonly path: string } & (
 /** Every robot runs the top level of the file, so it must take far less than this. */
 const LOAD_TIMEOUT_MS = 5000;
 
-/** Compiles the result of `readProtocolFile` without running it. Its robots share the parsed JSON. */
+/**
+ * The latest version of each JSON file on this thread. An experiment loads its protocol once for each
+ * combination, and must not keep as many copies of the data.
+ */
+const jsonFiles = new Map<string, { readonly text: string; readonly value: unknown }>();
+
+/** Compiles the result of `readProtocolFile` without running it. */
 export function compileProtocol(source: ProtocolSource): ProtocolModule {
-  const { name, sha256, imports = [] } = source;
+  const { name, sha256, imports = [], builtIns = [] } = source;
   // stdout is reserved for results.
   const console = new Console(process.stderr);
   const compile = (code: string, filename: string): FileFunction =>
@@ -48,7 +56,7 @@ export function compileProtocol(source: ProtocolSource): ProtocolModule {
   const importedNames = imports.map(({ path }) => importedName(name, path));
   const loaders = imports.map((file, index): FileFunction => {
     if ("code" in file) return compile(file.code, importedNames[index]!);
-    const namespace = { default: deepFreeze<unknown>(JSON.parse(file.json)) };
+    const namespace = { default: loadJson(file.path, file.json).value };
     return () => namespace;
   });
   const main = compile(source.code, name);
@@ -57,7 +65,14 @@ export function compileProtocol(source: ProtocolSource): ProtocolModule {
     for (const load of loaders) files.push(Object.freeze(load(files)));
     return main(files);
   }
-  return { name, sha256, importedNames, evaluate };
+  return { name, sha256, importedNames, builtIns, evaluate };
+}
+
+/** Parses and freezes an imported file, unless that has been done. @throws SyntaxError */
+export function loadJson(path: string, text: string): { text: string; value: unknown } {
+  if (jsonFiles.get(path)?.text !== text)
+    jsonFiles.set(path, { text, value: deepFreeze<unknown>(JSON.parse(text)) });
+  return jsonFiles.get(path)!;
 }
 
 /** Returns the name of an imported file in messages, given that of the main file. */

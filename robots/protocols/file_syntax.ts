@@ -20,7 +20,7 @@ import {
 } from "acorn";
 import { formatList, quote } from "../../lib/format.ts";
 import { isObject } from "../../lib/json.ts";
-import * as builtIns from "./mod.ts";
+import * as entryPoint from "./mod.ts";
 
 /** A variable that a file exports or imports. */
 export interface ExportedBinding {
@@ -86,9 +86,12 @@ type ModuleRequest = ImportDeclaration | ExportNamedDeclaration | ExportAllDecla
 export function translateFile(input: TranslationInput): {
   code: string;
   exports: ReadonlyMap<string, ExportedBinding>;
+  /** The built-in protocols that the file imports by name, as `--protocol` spells them. */
+  builtIns: readonly string[];
 } {
   const translation = new Translation(input);
-  return { code: translation.toFunctionBody(), exports: translation.exports };
+  const { exports, builtIns } = translation;
+  return { code: translation.toFunctionBody(), exports, builtIns };
 }
 
 /** Describes an error from stripping types or from {@linkcode translateFile}, with its line. */
@@ -103,6 +106,7 @@ export function describeLoadError(error: unknown, path: string): string {
 
 class Translation {
   readonly exports = new Map<string, Reference>();
+  readonly builtIns: string[] = [];
   readonly #input: TranslationInput;
   readonly #script: string;
   readonly #edits: { start: number; end: number; text: string }[] = [];
@@ -222,7 +226,7 @@ class Translation {
           throw new Error(`the only attribute is { type: "json" }, for a .json file`);
       }
       if (specifier === BUILT_INS_SPECIFIER) {
-        const names = Object.keys(builtIns).toSorted();
+        const names = Object.keys(entryPoint).toSorted();
         const exports = new Map(names.map((origin) => [origin, { origin, isLive: false }]));
         return { specifier, code: "__builtIns", exports };
       }
@@ -250,8 +254,11 @@ class Translation {
     }
     for (const each of node.specifiers) {
       const pick = (name: string): Reference => {
-        if (namespace.exports.has(name)) return memberOf(namespace, name);
-        throw errorAt(each, this.#describeMissing(namespace, name));
+        if (!namespace.exports.has(name))
+          throw errorAt(each, this.#describeMissing(namespace, name));
+        if (namespace.specifier === BUILT_INS_SPECIFIER)
+          this.builtIns.push(name.replaceAll(/[A-Z]/g, "-$&").toLowerCase());
+        return memberOf(namespace, name);
       };
       if (each.type === "ExportSpecifier")
         this.exports.set(nameOf(each.exported), pick(nameOf(each.local)));

@@ -6,18 +6,21 @@
  * @module
  */
 import { hash } from "node:crypto";
-import { readFileSync, realpathSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { stripTypes } from "../../lib/platform/import_default.ts";
 import { decodeText } from "../../lib/platform/read_input.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { importedName, type ImportedSource, type ProtocolSource } from "./compile.ts";
+import { importedName, loadJson, type ImportedSource, type ProtocolSource } from "./compile.ts";
 import {
   describeLoadError,
   ProtocolLoadError,
   type ResolvedImport,
   translateFile,
 } from "./file_syntax.ts";
+
+/** Every process parses the JSON as it starts, which takes about a second and 300 MB at this size. */
+const TOTAL_MIB_MAX = 32;
 
 const READ_PROBLEMS: Record<string, string> = {
   ENOENT: "no such file",
@@ -43,10 +46,12 @@ export function readProtocolFile(path: string): ProtocolSource {
 class ProtocolReader {
   readonly #name: string;
   readonly #imports: ImportedSource[] = [];
+  readonly #builtIns: string[] = [];
   /** The hash of each file, in the order of reading. Paths are left out, so that files can move. */
   readonly #hashes: string[] = [];
   /** Maps the real path of each file to its exports, or to `undefined` until it has been translated. */
   readonly #loaded = new Map<string, ResolvedImport | undefined>();
+  #totalBytes = 0;
 
   constructor(name: string) {
     this.#name = name;
@@ -55,20 +60,24 @@ class ProtocolReader {
   read(): ProtocolSource {
     const name = this.#name;
     const { code } = this.#translate(this.#readText(name), name, undefined);
-    if (this.#imports.length === 0) return { name, sha256: this.#hashes[0]!, code };
-    return { name, sha256: hash("sha256", this.#hashes.join()), code, imports: this.#imports };
+    const imports = this.#imports;
+    const sha256 = imports.length === 0 ? this.#hashes[0]! : hash("sha256", this.#hashes.join());
+    return { name, sha256, code, imports, builtIns: this.#builtIns };
   }
 
   #readText(file: string): string {
+    const bytes = accessFile(() => readFileSync(file));
+    if ((this.#totalBytes += bytes.length) > TOTAL_MIB_MAX * 2 ** 20)
+      throw new Error(`a protocol's files may have at most ${TOTAL_MIB_MAX} MiB together`);
     // Git may check out the same file with other line endings on a Windows host.
-    const text = decodeText(accessFile(() => readFileSync(file))).replaceAll("\r\n", "\n");
+    const text = decodeText(bytes).replaceAll("\r\n", "\n");
     this.#hashes.push(hash("sha256", text));
     return text;
   }
 
   /** @param path The file's path from the main file's directory, unless it is the main file. */
   #translate(text: string, file: string, path: string | undefined) {
-    return translateFile({
+    const translation = translateFile({
       name: file,
       text,
       javaScript: /\.m?js$/.test(file) ? text : stripTypes(text),
@@ -81,11 +90,18 @@ class ProtocolReader {
         return this.#import(target, posix.join(posix.dirname(path ?? "."), specifier));
       },
     });
+    this.#builtIns.push(...translation.builtIns);
+    return translation;
   }
 
   #import(target: string, path: string): ResolvedImport {
     if (!/\.(m?[jt]s|json)$/.test(target))
       throw new Error("the path must end in .ts, .mts, .js, .mjs or .json");
+    const isInCompose = process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined;
+    if (isInCompose && !existsSync(target))
+      throw new Error(
+        "the container has no such file; set HEARSAY_PROTOCOL_DIR to a directory with all files",
+      );
     const file = accessFile(() => realpathSync.native(target));
     if (!this.#loaded.has(file)) this.#loaded.set(file, this.#load(file, path));
     const loaded = this.#loaded.get(file);
@@ -98,9 +114,9 @@ class ProtocolReader {
     const name = importedName(this.#name, path);
     try {
       if (file.endsWith(".json")) {
-        checkJson(text);
+        const json = checkJson(path, text);
         const exports = new Map([["default", { origin: file, isLive: false }]]);
-        return { index: this.#imports.push({ path, json: text }) - 1, exports };
+        return { index: this.#imports.push({ path, json }) - 1, exports };
       }
       const { code, exports } = this.#translate(text, file, path);
       return { index: this.#imports.push({ path, code }) - 1, exports };
@@ -119,14 +135,23 @@ function accessFile<T>(operation: () => T): T {
   }
 }
 
-/** @throws Error with the line of the first mistake. */
-function checkJson(text: string): void {
-  const problem = jsonProblem(text);
-  if (problem === undefined) return;
+/**
+ * Returns the text, as the one string that all readings of it share.
+ *
+ * @throws Error with the line of the first mistake.
+ */
+function checkJson(path: string, text: string): string {
+  try {
+    return loadJson(path, text).text;
+  } catch (error) {
+    throw locateJsonError(text, (error as Error).message);
+  }
+}
+
+function locateJsonError(text: string, problem: string): Error {
   let position = Number(/ at position (\d+)/.exec(problem)?.[1] ?? text.trimEnd().length);
   // V8 gives no position for an unexpected token, so find the shortest prefix that contains it.
-  const hasToken = (length: number): boolean =>
-    jsonProblem(text.slice(0, length))?.startsWith("Unexpected token") === true;
+  const hasToken = (length: number): boolean => hasUnexpectedToken(text.slice(0, length));
   for (let low = hasToken(position) ? 0 : position; low < position;) {
     const middle = Math.floor((low + position) / 2);
     if (hasToken(middle + 1)) position = middle;
@@ -134,14 +159,14 @@ function checkJson(text: string): void {
   }
   const reason = problem.replace(/( in JSON)? at position .*|, (\.\.\.)?".*/s, "");
   const line = text.slice(0, position).split("\n").length;
-  throw Object.assign(new Error(`invalid JSON: ${reason}`), { loc: { line } });
+  return Object.assign(new Error(`invalid JSON: ${reason}`), { loc: { line } });
 }
 
-function jsonProblem(text: string): string | undefined {
+function hasUnexpectedToken(text: string): boolean {
   try {
     JSON.parse(text);
-    return undefined;
+    return false;
   } catch (error) {
-    return (error as Error).message;
+    return (error as Error).message.startsWith("Unexpected token");
   }
 }

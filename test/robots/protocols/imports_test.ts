@@ -2,9 +2,14 @@
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 import { describe, expect, test } from "vitest";
+import { describeOverlap } from "../../../coordinator/settings/overlap.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
-import { BUILT_IN_PROTOCOLS, needsStream } from "../../../robots/protocols/choice.ts";
+import {
+  BUILT_IN_PROTOCOLS,
+  describeShortWarmUp,
+  needsStream,
+} from "../../../robots/protocols/choice.ts";
 import { compileProtocol } from "../../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../../robots/protocols/read_file.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
@@ -186,6 +191,18 @@ describe("imports", () => {
       expect(hashOf({ [name]: `${files[name]} ` }), name).not.toBe(original);
   });
 
+  test("10,000 robots, and a later loading of the same protocol, share one copy of the data", () => {
+    const path = save({ "main.js": 'export { default } from "./a.json"', "a.json": "[[1, 2]]" });
+    const [first, second] = [1, 2].map(() => compileProtocol(readProtocolFile(path)));
+    const copies = new Set(Array.from({ length: 10_000 }, first!.evaluate));
+    expect([...copies.add(second!.evaluate())]).toEqual([[[1, 2]]]);
+  });
+
+  test("refuses more than 32 MiB", () => {
+    const files = { "main.js": 'import "./a.json"', "a.json": "0".padEnd(2 ** 25) };
+    expect(errorOf(files)).toContain("at most 32 MiB together (main.js:1)");
+  });
+
   test("follows symbolic links, as in a mounted ConfigMap", () => {
     const real = save({
       "..1/main.js": 'export { default } from "./lib/a.js"',
@@ -198,16 +215,19 @@ describe("imports", () => {
   });
 });
 
-describe("wrappers", () => {
-  const wrapperOf = (name: string, copy: string): string =>
-    save({
-      "wrapper.js": `import { ${name === "push-sum" ? "pushSum" : name} as inner } from "hearsay/protocol";
+const wrapperOf = (name: string, copy: string): string =>
+  save({
+    "wrapper.js": `import { ${name === "push-sum" ? "pushSum" : name} as inner } from "hearsay/protocol";
         export default { ...inner, start(robot, parameters) {
           const send = (...values) => robot.send(...values);
           return { ...inner.start(${copy}, parameters) };
         } };`,
-    });
+  });
 
+const planOf = (name: string, settings: SettingValues) =>
+  planSimulation({ protocol: wrapperOf(name, "robot"), ...settings }).series.base;
+
+describe("wrappers", () => {
   function expectSameRun(name: string, copy: string): void {
     const stream = needsStream({ name }) && { publishEveryMs: 100, words: 5 };
     const settings = { robots: 8, loss: 0.1, killEveryMs: 700, ...stream };
@@ -232,6 +252,13 @@ describe("wrappers", () => {
     "{ ...new Proxy(robot, {}) }",
   ])("the copy %s follows the time", (copy) => {
     expectSameRun("gossipsub", copy);
+  });
+
+  test("a wrapper gets the checks and warnings of its built-in protocol", () => {
+    expect(() => planOf("gossipsub", {})).toThrow("without --publish-every");
+    const early = planOf("gossipsub", { publishEveryMs: 100, warmUpMs: 0 });
+    expect(describeShortWarmUp(early)).toContain("before gossipsub has its mesh");
+    expect(describeOverlap(planOf("rumor", { gossipMs: 5 }))).toContain("exchanges overlap");
   });
 
   test("a copy follows the known words, and keeps what a wrapper overrides or adds", () => {
