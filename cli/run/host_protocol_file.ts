@@ -44,9 +44,9 @@ export class HostProtocolFile {
     const name = printable(protocol.name);
     const isInCompose = process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined;
     if (source === undefined) {
-      const option = isInCompose ? "HEARSAY_PROTOCOL_FILE" : "--protocol";
+      const option = isInCompose ? "HEARSAY_PROTOCOL_FILE or HEARSAY_PROTOCOL_DIR" : "--protocol";
       throw new UserError(
-        `it uses the protocol file ${name}; copy that file to this host and pass it with ${option}`,
+        `it uses the protocol file ${name}; copy that file and its imports to this host, and pass it with ${option}`,
         2,
       );
     }
@@ -54,8 +54,9 @@ export class HostProtocolFile {
     const remedy = isInCompose
       ? "; update the file on that host's machine, and then run 'docker compose restart robot' there, because a running container can keep the old file"
       : "";
+    const subject = `${source.name}${source.imports?.length ? " with its imports" : ""}`;
     throw new UserError(
-      `${source.name} (sha256 ${abbreviate(source.sha256)}) differs from the run's protocol file ${name} (sha256 ${abbreviate(protocol.sha256)})${remedy}`,
+      `${subject} (sha256 ${abbreviate(source.sha256)}) differs from the run's protocol file ${name} (sha256 ${abbreviate(protocol.sha256)})${remedy}`,
       2,
     );
   }

@@ -371,7 +371,7 @@ function isFile(name: string, builtIn: readonly string[]): boolean {
   if (existsSync(name)) return true;
   if (process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined && /[./]/.test(name)) {
     throw new InvalidValueError(
-      "the container has no such file; Compose mounts the files in HEARSAY_PROTOCOL_FILE and HEARSAY_TOPOLOGY_FILE",
+      "the container has no such file; Compose mounts HEARSAY_PROTOCOL_FILE, HEARSAY_PROTOCOL_DIR and HEARSAY_TOPOLOGY_FILE",
     );
   }
   const hint = /[:,=]/.test(name.slice("C:".length)) ? "; write each parameter as :name=value" : "";

@@ -70,8 +70,8 @@ export function readMatchingSources(
   if (missing === undefined) return sources;
   if (readError !== undefined) throw readError;
   const remedy = process.env["HEARSAY_COMPOSE_PROJECT"]
-    ? "set HEARSAY_PROTOCOL_FILE to that file, and start the workers with --force-recreate"
-    : "copy that file to the worker, and name it in --protocol";
+    ? "mount that file with HEARSAY_PROTOCOL_FILE or HEARSAY_PROTOCOL_DIR, and start the workers with --force-recreate"
+    : "copy that file and its imports to the worker, and name it in --protocol";
   throw new Error(
     `the experiment uses the protocol file ${withHash(missing)}, but the worker has ${sources.map(withHash).join(", ") || "none"}; ${remedy}`,
   );

@@ -286,6 +286,20 @@ protocol() {
   compose restart robot
   wait $!
   expect_winner
+
+  compose down
+  unset HEARSAY_REDIS HEARSAY_PROTOCOL_FILE
+  write_protocol_directory
+  HEARSAY_PROTOCOL=main.mjs win "a directory, whose protocol imports a file, JSON and flood" --scale robot=3
+  grep -Eq "by name +4 renamed" "$log" || fail "the robots did not run the imports"
+}
+
+write_protocol_directory() {
+  export HEARSAY_PROTOCOL_DIR=$scratch/protocol
+  mkdir -p "$HEARSAY_PROTOCOL_DIR/lib"
+  cp test/e2e/protocols/renamed/* "$HEARSAY_PROTOCOL_DIR/lib"
+  echo 'export { default } from "./lib/main.mjs";' >"$HEARSAY_PROTOCOL_DIR/main.mjs"
+  chmod -R a+rX "$HEARSAY_PROTOCOL_DIR"
 }
 
 observed() {
@@ -412,11 +426,12 @@ two_machines() {
 }
 
 workers() {
-  local options=(--protocol anti-entropy,/protocol.ts --robots 200 --loss 0,0.2 --seeds 250)
+  local options=(--protocol anti-entropy,/protocol/main.mjs --topology random-regular --robots 200 --loss 0,0.2 --seeds 250)
   experiment() { compose run --rm -T worker experiment "${options[@]}" "$@" 2>&1 | tee "$log"; }
   step "two workers give the rows of a local experiment"
-  export HEARSAY_PROTOCOL_FILE=$PWD/docs/examples/forward.mjs HEARSAY_REDIS_PASSWORD=$PASSWORD
-  compose up --detach --scale worker=2 redis worker
+  export HEARSAY_REDIS_PASSWORD=$PASSWORD
+  write_protocol_directory
+  HEARSAY_PROTOCOL=main.mjs compose up --detach --scale worker=2 redis worker
   experiment --out /data/local.csv
   experiment --out /data/queued.csv --queue
   [ "$(grep -c "has joined" "$log")" = 2 ] || fail "not both workers took part"

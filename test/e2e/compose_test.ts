@@ -27,7 +27,7 @@ import { type Finished, tempDirectory, type Running, startHearsay } from "../sup
 import { eventually } from "../support/eventually.ts";
 import { LONG } from "../support/runs.ts";
 import { startNode } from "../support/redis_node.ts";
-import { RELAY } from "./protocols/fixture.ts";
+import { RELAY, RENAMED } from "./protocols/fixture.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 
@@ -161,8 +161,8 @@ async function createProject(settings: Variables) {
       HEARSAY_RUNS_DIR: directory,
       HEARSAY_FAULTS: variables["HEARSAY_FAULTS"] ?? "",
       HEARSAY_PROTOCOL: env["HEARSAY_PROTOCOL"]!.replace(
-        "/protocol.ts",
-        variables["HEARSAY_PROTOCOL_FILE"] ?? "",
+        /^\/protocol(\.ts)?/,
+        variables["HEARSAY_PROTOCOL_FILE"] ?? variables["HEARSAY_PROTOCOL_DIR"] ?? "",
       ),
     };
     const localArgs = args.map((arg) => arg.replace("0.0.0.0", "127.0.0.1"));
@@ -421,6 +421,13 @@ it("the elected coordinator and its host share a protocol file", LONG, async () 
   });
   const { stdout, stderr } = await start("robot").finished;
   expect(stdout, stderr).toMatch(/reconstructed the secret[^]*by name +4 relay/);
+});
+
+it("finds the main file in a protocol's directory", LONG, async () => {
+  const variables = { HEARSAY_PROTOCOL_DIR: RENAMED, HEARSAY_PROTOCOL: "main.mjs" };
+  const { start } = await createProject({ ...variables, HEARSAY_ROBOTS: "2", HEARSAY_LOSS: "0" });
+  const { stdout, stderr } = await start("robot").finished;
+  expect(stdout, stderr).toMatch(/by name +\d+ renamed/);
 });
 
 it("tells the user to restart a container that has an outdated protocol file", async () => {

@@ -261,14 +261,14 @@ section_groups() {
 }
 
 section_protocol() {
-  step "a protocol file on a ring"
-  configure HEARSAY_ROBOTS=4 HEARSAY_LOSS=0 HEARSAY_TOPOLOGY=ring HEARSAY_PROTOCOL=/protocol/mine.ts
-  kubectl create configmap hearsay-protocol --from-file mine.ts=test/e2e/protocols/relay.ts
+  step "a protocol that imports a file, JSON and flood, on a ring"
+  configure HEARSAY_ROBOTS=4 HEARSAY_LOSS=0 HEARSAY_TOPOLOGY=ring HEARSAY_PROTOCOL=/protocol/main.mjs
+  kubectl create configmap hearsay-protocol --from-file test/e2e/protocols/renamed
   apply
-  kubectl set env $HOSTS HEARSAY_PROTOCOL=/protocol/mine.ts
+  kubectl set env $HOSTS HEARSAY_PROTOCOL=/protocol/main.mjs
   roll_out $HOSTS
   expect_default_secret
-  grep -q '"relay"' "$results/run.json" || fail "the robots did not run the file"
+  grep -q '"renamed"' "$results/run.json" || fail "the robots did not run the imports"
   remove
   kubectl delete configmap hearsay-protocol
 }

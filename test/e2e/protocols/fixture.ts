@@ -10,6 +10,9 @@ import { freshRun, openRedis, redisUrl } from "../../support/redis.ts";
 
 export const RELAY = join(import.meta.dirname, "relay.ts");
 
+/** A directory whose main.mjs imports a file, JSON and a built-in protocol. */
+export const RENAMED = join(import.meta.dirname, "renamed");
+
 /** Options for a single word that starts at a single robot, and must reach all. */
 export const ONE_WORD = "--words 1 --copies 1 --wait-for-all";
 

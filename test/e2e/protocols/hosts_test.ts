@@ -1,5 +1,6 @@
 /** Tests protocol files and edge lists with several hosts and coordinators. */
-import { readFileSync } from "node:fs";
+import { cpSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import type { Redis } from "ioredis";
 import { expect, onTestFinished, test } from "vitest";
 
@@ -8,7 +9,7 @@ import { BLOCK_CLAIMS, unblockClaims } from "../../support/blocked_run.ts";
 import { eventually } from "../../support/eventually.ts";
 import { redisUrl, startRedis, openRedis } from "../../support/redis.ts";
 import { LONG } from "../../support/runs.ts";
-import { finish, ONE_WORD, printed, protocolWith, RELAY, setUp } from "./fixture.ts";
+import { finish, ONE_WORD, printed, protocolWith, RELAY, RENAMED, setUp } from "./fixture.ts";
 
 const CODE = readFileSync(RELAY, "utf8");
 const FILES = {
@@ -39,7 +40,7 @@ test("a file wins on hosts that have a copy, others refuse, and Redis never sees
   ]);
   expect(missing).toMatchObject({
     code: 2,
-    stderr: `hearsay: cannot join run ${name}: it uses the protocol file mine.ts; copy that file to this host and pass it with --protocol\n`,
+    stderr: `hearsay: cannot join run ${name}: it uses the protocol file mine.ts; copy that file and its imports to this host, and pass it with --protocol\n`,
   });
   expect(different).toMatchObject({
     code: 2,
@@ -58,6 +59,41 @@ test("a file wins on hosts that have a copy, others refuse, and Redis never sees
   expect(commands).toContain(readProtocolFile(RELAY).sha256);
   expect(commands).not.toContain("forwardNewWords");
 });
+
+test("a host notices a change to imported data, which Redis never sees", async () => {
+  const { url } = await startRedis();
+  const monitor = await ((await openRedis(url)) as Redis).monitor();
+  onTestFinished(() => monitor.disconnect());
+  let commands = "";
+  monitor.on("monitor", (_, args: string[]) => (commands += args.join(" ")));
+  const { run, start, name, cwd, write } = await setUp();
+  cpSync(RENAMED, join(cwd, "copy"), { recursive: true });
+  cpSync(RENAMED, join(cwd, "own"), { recursive: true });
+  const settings = '{ "name": "renamed", "unusedSetting": 1 }';
+  write("own/settings.json", settings);
+  const running = run(`--redis ${url} --protocol own/main.mjs --robots 2 --hosted 1 ${ONE_WORD}`);
+  const host = start(`host ${name} --redis ${url} --repeat --protocol copy/main.mjs`);
+  await printed(host, "copy/main.mjs with its imports (sha256");
+  write("copy/settings.json", settings);
+  expect(await finish(running)).toMatchObject({ messagesByName: { renamed: 1 } });
+  expect(commands).not.toMatch(/unusedSetting|renameMessages/);
+});
+
+test.each([
+  ["report: fail", "() => ({})"],
+  ["report: () => 0", "fail"],
+])(
+  "a real run names the imported file in which { %s } or %s throws",
+  async (handlers, observer) => {
+    const { run } = await setUp({
+      "main.js": `import fail from "./fail.js";
+      export default { start: () => ({ ${handlers} }), observe: () => ${observer} };`,
+      "fail.js": '\nexport default () => { throw new Error("broken"); };',
+    });
+    const { stderr } = await finish(run("--protocol main.js --robots 1"), 2);
+    expect(stderr).toContain("broken (fail.js:2)");
+  },
+);
 
 test(
   "files are compared by hash, and survive an edit, a new coordinator and a new attempt",
