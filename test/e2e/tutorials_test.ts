@@ -283,6 +283,34 @@ test.each([
   expect(guide.isFinished).toBe(true);
 });
 
+test("the guide to imports wraps flood, and routes over its contacts as a plain loop does", async () => {
+  const guide = new Tutorial("lab/imports");
+  guide.saveFile();
+  expect((await guide.start().finished).code).toBe(0);
+  guide.saveFile();
+  guide.saveFile();
+  execFileSync(process.execPath, ["make_contacts.mjs"], { cwd: guide.cwd });
+  const { stdout } = await hearsay([...guide.nextArgs(), "--json"], { cwd: guide.cwd });
+  expect(guide.isFinished).toBe(true);
+
+  const text = readFileSync(join(guide.cwd, "contacts.json"), "utf8");
+  const contacts: Record<number, [round: number, peer: number][]> = JSON.parse(text);
+  expect(Object.values(contacts).flat()).toHaveLength(2 * 40_000);
+  const reached = new Set([1]);
+  let roundSum = 0;
+  for (let round = 1; round <= 40; round++) {
+    const before = [...reached];
+    for (const id of before)
+      for (const [when, peer] of contacts[id]!) if (when === round) reached.add(peer);
+    roundSum += round * (reached.size - before.length);
+  }
+  expect(reached.size).toBeGreaterThan(100);
+  expect(JSON.parse(stdout).observation.curve.at(-1).values).toEqual({
+    reached: reached.size,
+    mean_round: roundSum / reached.size,
+  });
+});
+
 test("the simulator's guide shows the end of its trace, which fits the screen", async () => {
   const guide = readFileSync(join(ROOT, "docs/lab/simulate.md"), "utf8");
   const [, args, count] = /npx hearsay (.*) \| head -(\d+)/.exec(guide)!;

@@ -266,6 +266,15 @@ describe("files", () => {
     expect(meanRounds(after)[0]).toBeLessThan(meanRounds(before)[0]!);
   });
 
+  test("reuse no run of a protocol whose import has changed", async () => {
+    const cwd = withFiles();
+    writeFileSync(join(cwd, "main.ts"), 'export { default } from "./push.ts";');
+    await experiment("--protocol main.ts,anti-entropy --seeds 3 --jobs 1", cwd);
+    writeFileSync(join(cwd, "push.ts"), FILES["twice.ts"]);
+    const { stderr } = await experiment("--protocol main.ts,anti-entropy --seeds 3 --jobs 1", cwd);
+    expect(stderr).toContain("reusing 3 finished runs");
+  });
+
   test.each(["out.csv", "out.html", "out.jsonl"])(
     "do not replace an unrelated %s",
     async (name) => {

@@ -288,6 +288,19 @@ test(
   },
 );
 
+test("a worker takes part only once an imported file matches too", async () => {
+  const { url } = await startRedis();
+  const files = { "scripted.mjs": 'export { default } from "./push.mjs";' };
+  const cwd = directoryWith({ ...files, "push.mjs": `${PUSH_PROTOCOL}// Edited.` });
+  startWorker(url, "", { cwd });
+  const flags = "--protocol scripted.mjs --seeds 2";
+  const queued = startQueued(url, flags, directoryWith(files));
+  await printed(queued, "copy that file and its imports to the worker");
+  expect(countRows(queued)).toBe(0);
+  writeFileSync(join(cwd, "push.mjs"), PUSH_PROTOCOL);
+  await expectLocalResult(queued, flags);
+});
+
 test("a worker refuses forged settings and jobs, and runs that exceed its memory", async () => {
   const { url } = await startRedis();
   const redis = await openRedis(url);

@@ -128,6 +128,21 @@ describe("a broken promise of convergence", () => {
     expect(stdout).toMatch(/smallest +2 robots, 1 word, 1 fault rule/);
   });
 
+  test("has a replay that notices a change to an imported file", async () => {
+    writeProtocol(FLOOD);
+    writeFileSync(
+      "main.js",
+      'import { flood } from "hearsay/protocol"; export { default } from "./mine.js";',
+    );
+    await run("--protocol main.js --topology ring --loss 0.2 --seeds 10 --jobs 1");
+    expect((await run("--replay runs/sim-1.json")).stderr).not.toContain("has changed");
+    editProtocol("repeats: false", "repeats: true");
+    expect(await run("--replay runs/sim-1.json")).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining("main.js and its imports, of which at least one has changed"),
+    });
+  });
+
   test("is shrunk to one lost message, and its replay passes once the file is repaired", async () => {
     writeProtocol(FLOOD);
     const found = await run("--protocol mine.js --topology ring --loss 0.2 --seeds 10 --jobs 1");

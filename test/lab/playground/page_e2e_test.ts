@@ -510,6 +510,21 @@ describe("playground editor", () => {
     await expectDownloadRepeats(page);
   });
 
+  it("a draft can wrap a built-in protocol, but cannot import a file", async () => {
+    const { page, errors } = await open(EDITING);
+    await pauseAtStart(page);
+    await runDraft(page, '\nimport "./other.ts";');
+    await expectText(page, "#problem", /the playground has only one file.*push_sum\.ts:2/);
+    await runDraft(
+      page,
+      `import { type Protocol, pushSum } from "hearsay/protocol";
+      export default { ...pushSum, start: (robot, all) => pushSum.start({ ...robot, id: robot.id % 2 }, all) };`,
+    );
+    await expectText(page, "#curves", "previous run");
+    await expectDownloadRepeats(page);
+    expect(errors).toEqual([]);
+  });
+
   it("a draft that sends rounded logarithms has the same trace in a terminal", async () => {
     const { page } = await open(`${EDITING}&robots=40`);
     await pauseAtStart(page);
