@@ -227,16 +227,16 @@ const wrapperOf = (name: string, copy: string): string =>
 const planOf = (name: string, settings: SettingValues) =>
   planSimulation({ protocol: wrapperOf(name, "robot"), ...settings }).series.base;
 
-describe("wrappers", () => {
-  function expectSameRun(name: string, copy: string): void {
-    const stream = needsStream({ name }) && { publishEveryMs: 100, words: 5 };
-    const settings = { robots: 8, loss: 0.1, killEveryMs: 700, ...stream };
-    const [wrapped, builtIn] = [wrapperOf(name, copy), name].map((each) => run(each, settings));
-    expect(wrapped!.violations).toEqual([]);
-    expect(wrapped!.traceHash).toBe(builtIn!.traceHash);
-    expect({ ...wrapped!.result, protocol: "" }).toEqual({ ...builtIn!.result, protocol: "" });
-  }
+function expectSameRun(name: string, copy: string): void {
+  const stream = needsStream({ name }) && { publishEveryMs: 100, words: 5 };
+  const settings = { robots: 8, loss: 0.1, killEveryMs: 700, ...stream };
+  const [wrapped, builtIn] = [wrapperOf(name, copy), name].map((each) => run(each, settings));
+  expect(wrapped!.violations).toEqual([]);
+  expect(wrapped!.traceHash).toBe(builtIn!.traceHash);
+  expect({ ...wrapped!.result, protocol: "" }).toEqual({ ...builtIn!.result, protocol: "" });
+}
 
+describe("wrappers", () => {
   test.each(Object.keys(BUILT_IN_PROTOCOLS).slice(1))(
     "a wrapper of %s that changes nothing has the same run",
     (name) => {
