@@ -43,8 +43,9 @@ export function robotEvidenceCheck(scenario: RobotScenario): EvidenceCheck {
   if (!hasWinner(scenario)) return (tally) => checkMeasuredRuns(scenario, tally);
   const { heal, plan, faultsMs, protocol } = scenario;
   return (tally) => {
+    // Declared sizes have already extended a default time limit as far as virtual time allows.
     if (tally.runsStillActive > 0 && describeCongestion(tally.resultSums.uploads))
-      return `${pluralize(tally.runsStillActive, "run")} did not finish in time; send less, or increase --bandwidth or --timeout`;
+      return `${pluralize(tally.runsStillActive, "run")} did not finish in time; send less, or increase --bandwidth${tally.resultSums.messagesWithDeclaredSize && !scenario.hasFixedLimit ? "" : " or --timeout"}`;
     if (tally.runsStillActive > 0 && (!isAntiEntropy(protocol) || heal !== false))
       return `gossip was still active in ${pluralize(tally.runsStillActive, "run")} ${describeLimit(scenario)}`;
     if (heal === false && tally.unconverged > tally.runsDiedOut)

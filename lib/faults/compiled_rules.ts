@@ -140,7 +140,11 @@ function messageAction(rule: MessageRule, ruleKey: number, draws: KeyedRandom): 
     case "periodic-loss":
       return { dropper: new PeriodicLoss(rule), isStateful: true };
     case "oversize-loss":
-      return { dropper: { drops: (message) => message.bytes().length > rule.bytesMax } };
+      return {
+        dropper: {
+          drops: (message) => (message.sizeBytes ?? message.bytes().length) > rule.bytesMax,
+        },
+      };
     case "clog":
       return { delayer: new Clog(rule, ruleKey, draws) };
     case "throttle":

@@ -86,6 +86,7 @@ export class FaultInjector {
    *
    * @param bytes The message, or a function that returns it. The function is called only if a rule
    *   needs the bytes, which are never modified.
+   * @param sizeBytes The size that a protocol has declared for the message.
    */
   decide(
     from: string,
@@ -93,10 +94,12 @@ export class FaultInjector {
     sinceStartMs: number,
     bytes: Bytes,
     carriesUpdate = false,
+    sizeBytes?: number,
   ): MessageOutcome {
     if (this.idle) return PASS;
     const message = this.#link(from, to);
     message.begin(sinceStartMs, bytes, carriesUpdate);
+    message.sizeBytes = sizeBytes;
     const outcome = this.evaluate(message);
     message.end();
     return outcome;
@@ -188,6 +191,7 @@ class LinkMessage implements MessageContext {
   isUntracked = false;
   sinceStartMs = 0;
   carriesUpdate = false;
+  sizeBytes: number | undefined;
   #bytes: Bytes = NO_BYTES;
 
   constructor(from: string, to: string) {

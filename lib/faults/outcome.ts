@@ -18,6 +18,8 @@ export interface MessageContext {
   readonly isUntracked?: boolean;
   readonly sinceStartMs: number;
   readonly carriesUpdate: boolean;
+  /** The size that a protocol has declared for the message, which replaces the encoded size. */
+  readonly sizeBytes?: number | undefined;
   /** Returns the encoded message, which must not be modified. May be called any number of times. */
   bytes(): Uint8Array;
 }

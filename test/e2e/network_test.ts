@@ -10,6 +10,7 @@ import { experiment } from "../cli/experiment/support.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { hearsay, onSharedRedis, tempDirectory } from "../support/hearsay.ts";
 import { freshRun } from "../support/redis.ts";
+import { finish, setUp } from "./protocols/fixture.ts";
 
 const BLOCK = join(PACKAGE_ROOT, "docs/examples/block.mjs");
 
@@ -182,6 +183,19 @@ test.for<[options: string, code: number, summary: string]>([
     expect(result).toMatchObject({ code, stdout: expect.stringContaining(summary) });
   },
 );
+
+test("oversize-loss drops messages by their declared size, in sim and run", async () => {
+  const faults = '{"rules":[{"kind":"oversize-loss","bytesMax":1500}]}';
+  const options = `--sources r1 --robots 3 --faults ${faults} --json`;
+  expect(JSON.parse((await simulateBlock(options)).stdout).faultsFired).toEqual({
+    "oversize-loss": 2,
+  });
+  const { run } = await setUp();
+  const real = await finish(
+    run(`--protocol ${BLOCK} --words 1 --robots-per-process 3 --wait-for-all ${options}`),
+  );
+  expect(real.messages.lost).toBe(2);
+});
 
 test("faults that never end go on while declared sizes extend the time limit", async () => {
   const plan = join(tempDirectory(), "plan.json");
