@@ -72,7 +72,10 @@ interface RunKind {
 export function legendEntries(run: RunKind): string {
   return run.gossip === undefined
     ? ACTIVITY_LEGEND + COMMON_LEGEND + (run.observed ? CRASHED_LEGEND : "")
-    : WORD_LEGEND + COMMON_LEGEND + CRASHED_LEGEND + (run.gossip.stream ? "" : WINNER_LEGEND);
+    : WORD_LEGEND +
+        COMMON_LEGEND +
+        CRASHED_LEGEND +
+        (run.gossip.stream || run.observed ? "" : WINNER_LEGEND);
 }
 
 /** Returns the player's markup. `run` determines the speed units and legend entries. */

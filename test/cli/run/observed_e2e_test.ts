@@ -167,6 +167,35 @@ test("a page that is opened late shows the curve, and starts over with each atte
   await page.waitForSelector("#secret");
 });
 
+test.for([
+  { spreadsWords: true, stream: undefined },
+  { spreadsWords: undefined, stream: { everyMs: 100, warmUpMs: 0, coolDownMs: 5000 } },
+] as const)(
+  "the page of an observed run with words has the curve and one player: %o",
+  async (row) => {
+    const { spreadsWords, stream } = row;
+    const config = {
+      protocol: { ...protocol, ...(spreadsWords && { spreadsWords }) },
+      ...(stream && { stream }),
+    };
+    const { store } = await makeRun({ config });
+    await appendEvents(store.redis, store.keys, eventsOf("drift"), store);
+    const server = await openRunPage({
+      run: store.run,
+      redisUrl: redisUrl(),
+      host: "127.0.0.1",
+      port: 0,
+      control: true,
+    });
+    onTestFinished(() => server.close());
+    const page = await open(server.url);
+    await page.waitForSelector(".curves :text('-1e-9')");
+    expect(await page.locator(".player").count()).toBe(1);
+    expect(await page.textContent(".legend")).toMatch(/^words known(?!.*winner)/);
+    await expectAccessible(page);
+  },
+);
+
 test("a real run prints, saves and exports its curve, and its report has a working command", async () => {
   const run = freshRun();
   const dir = tempDirectory();
