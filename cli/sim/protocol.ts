@@ -12,7 +12,11 @@ import type { SimulateAsync } from "../../lab/sweep/trial.ts";
 import type { RobotScenario } from "../../lab/simulator/scenario.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { BUILT_IN_PROTOCOLS, isAntiEntropy } from "../../robots/protocols/choice.ts";
+import {
+  BUILT_IN_PROTOCOLS,
+  protocolForRun,
+  isAntiEntropy,
+} from "../../robots/protocols/choice.ts";
 import {
   compileProtocol,
   loadProtocol,
@@ -77,7 +81,7 @@ export function loadRecordedProtocol(
   const protocolSource = isBuiltIn ? undefined : readProtocolFile(path);
   const label = protocolSource?.name ?? name;
   try {
-    const protocol = loadProtocol(label, parameters, protocolSource);
+    const protocol = protocolForRun(loadProtocol(label, parameters, protocolSource), scenario);
     return { scenario: { ...scenario, protocol }, protocolSource };
   } catch (error) {
     if (!(error instanceof InvalidValueError)) throw error;

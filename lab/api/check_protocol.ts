@@ -16,7 +16,7 @@ import type { Violation } from "../../lib/simulation/outcome.ts";
 import type { ShrunkScenario } from "../../lib/simulation/shrink.ts";
 import { cutShortRemark } from "../../lib/simulation/shrinking.ts";
 import type { Tally } from "../../lib/simulation/tally.ts";
-import { hasWinner } from "../../robots/protocols/choice.ts";
+import { hasSpread } from "../../robots/protocols/choice.ts";
 import { settingArguments, type SettingName, settingOf } from "../../robots/settings.ts";
 import { shellCommand } from "../../ui/terminal/printable.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
@@ -60,7 +60,7 @@ export interface ProtocolCheckSummary {
   readonly faultsFired: Readonly<Record<string, number>>;
   /**
    * Number of runs whose gossip ended while a robot lacked words. That is allowed without a promise
-   * of convergence, or if crashes split the graph. Absent with an observer or a stream.
+   * of convergence, or if crashes split the graph. Absent in a stream, and with an observer but no words.
    */
   readonly runsDiedOut?: number;
   /** Mean fraction of a stream's expected deliveries that happened by the end of its cool-down. */
@@ -190,7 +190,7 @@ function summaryOf(
     runs: tally.runs,
     traceHash: tally.traceHash,
     faultsFired: Object.fromEntries(fired),
-    ...(hasWinner(base) && { runsDiedOut: tally.runsDiedOut }),
+    ...(hasSpread(base) && { runsDiedOut: tally.runsDiedOut }),
     ...(deliveries && { delivered: deliveries.delivered }),
     ...(deliveries?.isCutOff && deliveries.delivered < 1 && { isCutOff: true }),
   };

@@ -7,12 +7,13 @@
 import { setImmediate } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { VERSION } from "../../lib/platform/version.ts";
-import { PROTOCOL_NAMES, type ProtocolChoice } from "../../robots/protocols/choice.ts";
+import { PROTOCOL_NAMES, protocolForRun } from "../../robots/protocols/choice.ts";
 import { loadProtocol, type ProtocolSource } from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
 import type { SimulatedCombination } from "../experiment/combination.ts";
 import { SimulatedRunner } from "../experiment/runner.ts";
 import { bytesNeeded } from "../simulator/limits.ts";
+import type { RobotScenario } from "../simulator/scenario.ts";
 import { checkScenario } from "../sweep/plan.ts";
 import { ANNOUNCE_INTERVAL_MS, decodeSettings, type ExperimentAnnouncement } from "./store.ts";
 
@@ -91,7 +92,7 @@ export async function admit(
   const combinations: SimulatedCombination[] = [];
   for (const { series, settings } of simulations) {
     checkScenario(series.base, "the experiment", { memoryBytes });
-    const protocolSource = sourceOf(series.base.protocol, sources);
+    const protocolSource = sourceOf(series.base, sources);
     const jobsMax = Math.floor(memoryBytes / bytesNeeded(series.base));
     combinations.push({ simulation: { series, settings, protocolSource, jobsMax } });
     // Many large graphs take a while, during which BullMQ must renew the locks of other experiments.
@@ -143,18 +144,19 @@ export class WorkerCapacity {
   }
 }
 
-/** Returns the worker's copy of a protocol file. @throws Error if the protocol rejects `choice`. */
+/** Returns the worker's copy of a protocol file. @throws Error if the protocol does not fit the scenario. */
 function sourceOf(
-  choice: ProtocolChoice,
+  scenario: RobotScenario,
   sources: readonly ProtocolSource[],
 ): ProtocolSource | undefined {
-  const { name, parameters, sha256 } = choice;
+  const { name, parameters, sha256 } = scenario.protocol;
   const own = sources.find((each) => each.sha256 === sha256);
   if (own === undefined && !PROTOCOL_NAMES.includes(name))
     throw new Error(`the worker does not have the protocol ${name}`);
   // The name is only a label here. An error in a row must cite the file as the experiment knows it.
   const source = own && { ...own, name };
-  if (isDeepStrictEqual(loadProtocol(name, parameters, source), choice)) return source;
+  const loaded = protocolForRun(loadProtocol(name, parameters, source), scenario);
+  if (isDeepStrictEqual(loaded, scenario.protocol)) return source;
   throw new Error(`the settings in Redis do not match the protocol ${name}`);
 }
 

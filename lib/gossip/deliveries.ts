@@ -312,10 +312,11 @@ export function describeDeliveries(
   deliveries: Omit<DeliveryMeasurements, "coverageMs" | "totals">,
 ): [label: string, text: string][] {
   const { expected, count, p50Ms, p99Ms, duplicates, bytes } = deliveries;
-  const { undeliveredWords, isCutOff } = deliveries;
+  const { undeliveredWords, isCutOff, hasEndedEarly } = deliveries;
   const lost =
     undeliveredWords > 0 ? `; ${pluralize(undeliveredWords, "word")} had no delivery` : "";
-  const late = isCutOff ? "not reached by the end" : "not reached";
+  // After an early end, the youngest words have had too little time to tell any higher latency.
+  const late = !isCutOff ? "not reached" : hasEndedEarly ? "unknown" : "not reached by the end";
   const [median, p99] = [p50Ms, p99Ms].map((ms) => (ms === null ? late : formatLatency(ms)));
   const rows: [string, string][] = [
     [

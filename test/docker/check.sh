@@ -334,6 +334,14 @@ stream() {
   compose up --scale robot=3 --exit-code-from robot 2>&1 | tee "$log" || fail "the exit code is not 0"
   grep -q '"expected":10,"count":10,' "$log" || fail "deliveries are missing"
   grep -q 'in the first 3 of 4 regions, 1 Mbit/s' "$log" || fail "the network is wrong"
+
+  step "an observer watches a stream of gossipsub with silent peers"
+  compose down
+  unset HEARSAY_PROTOCOL HEARSAY_LATENCY_FILE HEARSAY_BANDWIDTH
+  export HEARSAY_PROTOCOL_FILE=./docs/examples/silent_peers.mjs
+  compose up --scale robot=4 --exit-code-from robot 2>&1 | tee "$log" || fail "the exit code is not 0"
+  grep -q '"values":{"honest_delivered":1},"curve"' "$log" || fail "an honest robot lacks words"
+  grep -q '"expected":15,"count":15,' "$log" || fail "deliveries are missing"
 }
 
 page() {

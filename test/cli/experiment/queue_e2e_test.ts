@@ -56,6 +56,8 @@ export default {
   },
 };`;
 
+const SILENT_PEERS = join(PACKAGE_ROOT, "docs/examples/silent_peers.mjs");
+
 const SCRIPTED = "--robots 2 --protocol scripted.mjs";
 
 type Started = Running & { readonly cwd: string };
@@ -131,14 +133,20 @@ test("experiments of every kind share a worker, and get the results of local one
       (_, i) => `${i % 400} ${400 + Math.floor(i / 400)}`,
     ).join("\n"),
     "plan.json": '{"rules":[{"kind":"crash","everyMs":200,"downMs":50}]}',
+    "silent.mjs": readFileSync(SILENT_PEERS, "utf8"),
   };
   const cwd = directoryWith({ "copy.mjs": PUSH_PROTOCOL.replaceAll("\n", "\r\n") });
-  startWorker(url, "--jobs 2 --protocol copy.mjs", { cwd, env: skewedClock(3_600_000) });
+  startWorker(url, `--jobs 2 --protocol copy.mjs --protocol ${SILENT_PEERS}`, {
+    cwd,
+    env: skewedClock(3_600_000),
+  });
   const experiments = [
     "--protocol anti-entropy,push.mjs:fails=false,true --faults none,plan.json --coverage 0.9",
     "--protocol flood,anti-entropy --topology edges.txt --words 1 --deadline 100ms",
     // The rows of these long curves take several pieces too.
     `${SCRIPTED}:rounds=3000`,
+    `${SCRIPTED}:rounds=3 --words 2`,
+    "--protocol gossipsub,silent.mjs --publish-every 200ms --words 5",
     "--protocol push-sum,swim --crash 0,0.2 --loss 0.1",
     "--protocol plumtree --publish-every 50ms --loss 0,1 --bandwidth 50kbit --latency 20ms",
   ].map((options) => {

@@ -124,7 +124,8 @@ test.each(["--loss 0,0.5", "--crash 0.3 --crash-at 0,3500ms", "--kill-every 300m
       const isSilent = row["protocol"]!.startsWith("silent");
       const settings = { ...stream, coolDownMs: Number(row["cool_down_ms"]) };
       const expected = {
-        ...{ most: undefined, honest_delivered: undefined },
+        most: undefined,
+        honest_delivered: undefined,
         ...recountObserved(stdout, 16),
         ...recountStream(stdout, settings, publishersOf(stdout), {
           isCutOff: row["cut_off"] !== "",

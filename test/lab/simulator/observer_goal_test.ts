@@ -7,6 +7,7 @@ import type { SecretMessage } from "../../../lab/invariants/checker.ts";
 import { ROBOT_SHRINKER } from "../../../lab/replay/shrinker.ts";
 import { simulate, type SimulateOptions } from "../../../lab/simulator/simulate.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
+import { describeDeliveries } from "../../../lib/gossip/deliveries.ts";
 import { curveCsv } from "../../../lib/gossip/observation.ts";
 import { robotName } from "../../../lib/ids.ts";
 import { shrink } from "../../../lib/simulation/shrink.ts";
@@ -58,11 +59,27 @@ function observing(builtIn: string, result = "{ known }", properties = ""): stri
   return path;
 }
 
+const unobserved = (protocol: string, settings: SettingValues) =>
+  simulate(planSimulation({ protocol, ...settings }).series.base);
+
+/** Returns the violations of a rumor that promises convergence, but dies out. */
+const violationsOf = (result: string) =>
+  run(`${observing("rumor", result, "promisesConvergence: true,")}:k=1`, { robots: 100 }).outcome
+    .violations;
+
+/** Returns the columns of an observed experiment that not every observer must avoid. */
+const columnsOf = async (options: string) => {
+  const { rows } = await experiment(
+    `--protocol ${observing("flood")} ${options} --seeds 1 --jobs 1`,
+  );
+  return Object.keys(rows[0]!).filter(
+    (name) => !RESERVED_NAMES.has(name) && !/^(known|note)$/.test(name),
+  );
+};
+
 describe("an observer of a stream", () => {
   // The last word is due at 3,600 ms, and the stream ends within round 47.
   const STREAM = { robots: 20, words: 5, publishEveryMs: 150, warmUpMs: 3000, coolDownMs: 1020 };
-  const unobserved = (protocol: string, settings: SettingValues) =>
-    simulate(planSimulation({ protocol, ...settings }).series.base);
 
   test.for(["flood", "rumor", "plumtree", "gossipsub"])(
     "changes neither the trace nor the deliveries of %s",
@@ -94,6 +111,7 @@ describe("an observer of a stream", () => {
     const { ending, notes, outcome } = run(observing("flood", "{ done: true }"), settings);
     expect(ending).toEqual({ kind: "measured", reason: "the observer was done in round 37" });
     expect(notes).toEqual([expect.stringContaining("before the last word was published")]);
+    expect(describeDeliveries(outcome.result!.deliveries!).join()).toContain("median unknown");
     expect(outcome.result!.deliveries).toMatchObject({
       count: 4 * 19,
       isCutOff: true,
@@ -120,6 +138,15 @@ describe("an observer of a stream", () => {
     expect(smallest.stream!.warmUpMs).toBe(0);
   });
 
+  test("keeps its length in a replay", async () => {
+    const cwd = tempDirectory();
+    const protocol = observing("flood", '{ violation: known > 1.5 && "too much" }');
+    const sim = (line: string) => hearsayInProcess(`sim ${line}`.split(" "), { cwd });
+    await sim(`--protocol ${protocol} --publish-every 100ms --words 3 --jobs 1 --out failure.json`);
+    const { code, stdout } = await sim("--replay failure.json");
+    expect([code, stdout]).toEqual([1, expect.stringMatching(/extra=0.5:observeEvery=1\b/)]);
+  });
+
   test("leaves a promise of convergence checked, even if it is done early", () => {
     const protocol = observing("flood", "{ done: true }", "promisesConvergence: true,");
     const { outcome } = run(protocol, { ...STREAM, loss: 1, faultMs: 4000 });
@@ -140,7 +167,7 @@ describe("an observer of words that exist at time zero", () => {
   test.for(["flood", "rumor"])("gets the measurements that %s has without it", (name) => {
     const settings = { robots: 50, words: 3, loss: 0.3, crash: 0.2 };
     const { result } = run(observing(name), settings).outcome;
-    const plain = simulate(planSimulation({ protocol: name, ...settings }).series.base).result!;
+    const plain = unobserved(name, settings).result!;
     const { end, ...milestones } = plain.measurements!;
     expect(result).toMatchObject({
       ending: { kind: "measured", reason: "observed for 100 rounds" },
@@ -184,22 +211,11 @@ describe("an observer of words that exist at time zero", () => {
   });
 
   test("sees a promise of convergence as broken only if gossip has died out", () => {
-    const promising = (result: string) => observing("rumor", result, "promisesConvergence: true,");
-    const violationsOf = (result: string) =>
-      run(`${promising(result)}:k=1`, { robots: 100 }).outcome.violations;
     expect(violationsOf("{ done: round > 2 }")).toEqual([]);
     expect(violationsOf("{}")).toMatchObject([{ checker: "convergence" }]);
   });
 
   test("may not reuse the name of a column that an experiment has for the words", async () => {
-    const columnsOf = async (options: string) => {
-      const { rows } = await experiment(
-        `--protocol ${observing("flood")} ${options} --seeds 1 --jobs 1`,
-      );
-      return Object.keys(rows[0]!).filter(
-        (name) => !RESERVED_NAMES.has(name) && !/^(known|note)$/.test(name),
-      );
-    };
     expect((await columnsOf("--words 2")).sort()).toEqual(SPREAD_NAMES.toSorted());
     expect(await columnsOf("--words 2 --publish-every 1s")).toEqual(STREAM_NAMES);
     expect(() => run(observing("flood", "{ residue: 0 }"))).toThrow("the name residue is taken");

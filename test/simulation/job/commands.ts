@@ -101,8 +101,8 @@ function settingsOf(scenario: JobScenario): Variables {
     ...(scenario.crashStop && {
       HEARSAY_FAULTS: JSON.stringify({ rules: [{ kind: "crash-stop", ...scenario.crashStop }] }),
       HEARSAY_LOSS: "0.1",
-      // There may be only one survivor.
-      HEARSAY_COPIES: "1",
+      // There may be only one survivor. In an observed run, this setting would ask for words.
+      ...(!scenario.observedRounds && { HEARSAY_COPIES: "1" }),
     }),
   };
 }
