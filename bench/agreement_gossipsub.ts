@@ -187,7 +187,7 @@ function rowsOf(recorded: readonly RecordedTrials[]): Row[] {
 async function runRealNodes(
   settings: Readonly<Record<string, Partial<Setting>>>,
   plan: typeof SLOW_PLAN,
-  { quick, progress }: Omit<BenchContext, "redisUrl">,
+  { quick, progress }: Pick<BenchContext, "quick" | "progress">,
 ): Promise<RecordedTrials[]> {
   installTool(join(import.meta.dirname, "libp2p"), "js-libp2p");
   const { slowdown, trialCount } = quick ? QUICK_PLAN : plan;

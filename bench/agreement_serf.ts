@@ -4,18 +4,11 @@
  *
  * @module
  */
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import {
-  type ExperimentSummary,
-  formatEstimate,
-  type MeanEstimate,
-} from "../lab/charts/summary.ts";
+import { formatEstimate, type MeanEstimate } from "../lab/charts/summary.ts";
 import { estimateMean } from "../lab/experiment/estimates.ts";
 import { sleep } from "../lib/platform/deadline.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
-import { hearsayJson } from "./command.ts";
+import { simulateExperiment } from "./command.ts";
 import { Network, NO_FIREWALL } from "./mesh/network.ts";
 import {
   type DetectionTimes,
@@ -203,14 +196,8 @@ async function countFalseSuspicions(plan: Plan, tcp: "open" | "blocked"): Promis
   return counts;
 }
 
-async function simulate(options: string) {
-  const directory = await mkdtemp(join(tmpdir(), "hearsay-bench-"));
-  try {
-    const args = ["experiment", ...options.split(" "), `--runs-dir=${directory}`];
-    return (await hearsayJson<ExperimentSummary>(args)).combinations[0]!.estimates;
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+function simulate(options: string) {
+  return simulateExperiment(options.split(" "));
 }
 
 /** The value is a difference, because a ratio is undefined if Serf has no false suspicions. */

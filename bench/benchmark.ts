@@ -3,10 +3,15 @@
  *
  * @module
  */
+import type { FoundRedis } from "../redis_server/find.ts";
 
 export interface BenchContext {
   /** URL of the Redis server that was started for the benchmarks. */
   readonly redisUrl: string;
+  /** The version and the executable of that server, for a benchmark that starts more of them. */
+  readonly redisServer: Pick<FoundRedis, "info" | "binary">;
+  /** The Redis Clusters to measure instead of the recorded ones. */
+  readonly clusters: ClusterSelection;
   /**
    * Whether to run as a smoke test, with fewer and shorter measurements. Results in this mode are
    * unreliable.
@@ -14,6 +19,12 @@ export interface BenchContext {
   readonly quick: boolean;
   /** Reports which step of the benchmark is running. */
   readonly progress: (step: string) => void;
+}
+
+/** The values of `--masters` and `--node-timeout`. A property is absent if its option is. */
+export interface ClusterSelection {
+  readonly masters?: readonly number[];
+  readonly timeoutsMs?: readonly number[];
 }
 
 export interface Benchmark {

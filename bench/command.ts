@@ -12,6 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { RunResult } from "../coordinator/results/run_result.ts";
+import type { CombinationSummary, ExperimentSummary } from "../lab/charts/summary.ts";
 
 export const CLI = join(import.meta.dirname, "../bin/hearsay.mjs");
 
@@ -26,6 +27,19 @@ export async function hearsayJson<Result>(args: readonly string[]): Promise<Resu
     return JSON.parse((await output).stdout) as Result;
   } finally {
     process.off("exit", terminate);
+  }
+}
+
+/** Runs an experiment with one combination, returns its means, and discards its files. */
+export async function simulateExperiment(
+  options: readonly string[],
+): Promise<CombinationSummary["estimates"]> {
+  const directory = await mkdtemp(join(tmpdir(), "hearsay-bench-"));
+  try {
+    const args = ["experiment", ...options, `--runs-dir=${directory}`];
+    return (await hearsayJson<ExperimentSummary>(args)).combinations[0]!.estimates;
+  } finally {
+    await rm(directory, { recursive: true, force: true });
   }
 }
 

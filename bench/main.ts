@@ -8,6 +8,7 @@ import { cpus } from "node:os";
 import { join } from "node:path";
 import { withDeadline } from "../lib/platform/deadline.ts";
 import { UserError } from "../lib/platform/user_error.ts";
+import type { RedisInfo } from "../redis_server/server_info.ts";
 import { type Benchmark, type BenchContext, type Measurement, meetsTarget } from "./benchmark.ts";
 import { BENCHMARKS, HELP, type Options, parseOptions } from "./command_line.ts";
 import { killChildren } from "./peer.ts";
@@ -19,7 +20,7 @@ const ROOT = join(import.meta.dirname, "..");
 
 const NAMES = BENCHMARKS.map(({ name }) => name);
 
-/** Timeout for one benchmark. The longest runs a million robots twice, in about ten minutes. */
+/** Timeout for one benchmark. The longest measures Redis Clusters, for about 20 minutes. */
 const BENCHMARK_TIMEOUT_MS = 1_500_000;
 
 interface Result extends Measurement {
@@ -45,12 +46,13 @@ async function main(args: string[]): Promise<number> {
   }
 }
 
-async function measure({ benchmarks, isSummary, json, quick }: Options): Promise<void> {
+async function measure({ benchmarks, clusters, isSummary, json, quick }: Options): Promise<void> {
   // Exit explicitly so that the "exit" handlers run and kill all child processes.
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => process.exit(1));
   const redis = await startRedis();
   const date = new Date().toISOString().slice(0, 10);
-  const machine = describeMachine(redis.info.version);
+  const machine = describeMachine(redis.info);
+  const isRecorded = !quick && Object.keys(clusters).length === 0;
   const results: Result[] = [];
   try {
     if (!json)
@@ -59,7 +61,8 @@ async function measure({ benchmarks, isSummary, json, quick }: Options): Promise
       const { name } = benchmark;
       const progress = progressLine(`[${i + 1}/${benchmarks.length}] ${name}`);
       const startMs = performance.now();
-      const result = await runOne(benchmark, { redisUrl: redis.url, quick, progress });
+      const context = { redisUrl: redis.url, redisServer: redis, clusters, quick, progress };
+      const result = await runOne(benchmark, context);
       const title = `${name} (${Math.round((performance.now() - startMs) / 1000)} s)`;
       results.push(result);
       if (result.error !== undefined) {
@@ -69,7 +72,7 @@ async function measure({ benchmarks, isSummary, json, quick }: Options): Promise
       const { headline, missed } = summarize(benchmark, result.rows);
       const shown = isSummary ? [...headline, ...missed] : result.rows;
       if (!json) process.stdout.write(`\n${report(title, shown)}\n\n`);
-      if (!quick && !record(benchmark, result, { root: ROOT, names: NAMES, date, machine })) {
+      if (isRecorded && !record(benchmark, result, { root: ROOT, names: NAMES, date, machine })) {
         const { skipReason } = result.rows.find((row) => row.skipReason !== undefined)!;
         process.stderr.write(`${name} was not recorded: ${skipReason}\n`);
       }
@@ -103,10 +106,10 @@ async function runOne(benchmark: Benchmark, context: BenchContext): Promise<Resu
   }
 }
 
-function describeMachine(redisVersion: string): string {
+function describeMachine({ product, version }: RedisInfo): string {
   const cores = cpus();
   const model = cores[0]?.model ?? "unknown";
-  return `${cores.length} cores (${model}), Node ${process.versions.node}, Redis ${redisVersion}`;
+  return `${cores.length} cores (${model}), Node ${process.versions.node}, ${product} ${version}`;
 }
 
 function asJson({ name, rows, error }: Result): object {
