@@ -37,7 +37,7 @@ const CONSOLE_MESSAGES_MAX = 5000;
 export function compileDraft(name: string, text: string): ProtocolModule {
   try {
     const javaScript = stripTypes(text);
-    const { code, builtIns } = translateFile({
+    const { code } = translateFile({
       name,
       text,
       javaScript,
@@ -50,7 +50,7 @@ export function compileDraft(name: string, text: string): ProtocolModule {
       globalThis.eval(`(function (${parameters.join()}) {${body}})\n//# sourceURL=${name}`),
     );
     // Any hash marks the protocol as a file. Only hosts and replay files compare its value.
-    return { name, sha256: "draft", builtIns, evaluate: () => run([]) };
+    return { name, sha256: "draft", evaluate: () => run([]) };
   } catch (error) {
     throw new InvalidValueError(describeLoadError(error, name));
   }

@@ -22,8 +22,6 @@ export interface ProtocolSource {
   readonly code: string;
   /** The imported files, if any. Each comes after those that it imports itself. */
   readonly imports?: readonly ImportedSource[];
-  /** The built-in protocols that any of the files imports by name. */
-  readonly builtIns?: readonly string[];
 }
 
 /**
@@ -46,7 +44,7 @@ const jsonFiles = new Map<string, { readonly text: string; readonly value: unkno
 
 /** Compiles the result of `readProtocolFile` without running it. */
 export function compileProtocol(source: ProtocolSource): ProtocolModule {
-  const { name, sha256, imports = [], builtIns = [] } = source;
+  const { name, sha256, imports = [] } = source;
   // stdout is reserved for results.
   const console = new Console(process.stderr);
   const compile = (code: string, filename: string): FileFunction =>
@@ -65,7 +63,7 @@ export function compileProtocol(source: ProtocolSource): ProtocolModule {
     for (const load of loaders) files.push(Object.freeze(load(files)));
     return main(files);
   }
-  return { name, sha256, importedNames, builtIns, evaluate };
+  return { name, sha256, importedNames, evaluate };
 }
 
 /** Parses and freezes an imported file, unless that has been done. @throws SyntaxError */

@@ -86,12 +86,9 @@ type ModuleRequest = ImportDeclaration | ExportNamedDeclaration | ExportAllDecla
 export function translateFile(input: TranslationInput): {
   code: string;
   exports: ReadonlyMap<string, ExportedBinding>;
-  /** The built-in protocols that the file imports by name, as `--protocol` spells them. */
-  builtIns: readonly string[];
 } {
   const translation = new Translation(input);
-  const { exports, builtIns } = translation;
-  return { code: translation.toFunctionBody(), exports, builtIns };
+  return { code: translation.toFunctionBody(), exports: translation.exports };
 }
 
 /** Describes an error from stripping types or from {@linkcode translateFile}, with its line. */
@@ -106,11 +103,10 @@ export function describeLoadError(error: unknown, path: string): string {
 
 class Translation {
   readonly exports = new Map<string, Reference>();
-  readonly builtIns: string[] = [];
   readonly #input: TranslationInput;
   readonly #script: string;
   readonly #edits: { start: number; end: number; text: string }[] = [];
-  /** The names that are assigned anywhere. A local variable of the same name only costs speed. */
+  /** The names that are assigned anywhere, except for those of top-level constants. */
   readonly #assigned = new Set<string>();
   readonly #imports = new Map<string, Reference>();
   /** Maps each export of the file's own to the name of its variable. */
@@ -124,6 +120,8 @@ class Translation {
     const options = { ecmaVersion: "latest", sourceType: "module", locations: true } as const;
     const program = parse(this.#script, options);
     this.#visit(program);
+    // A live import is slow, so an inner variable with the name of a constant must not cause one.
+    for (const name of program.body.flatMap(constantsIn)) this.#assigned.delete(name);
     for (const node of program.body) this.#translateStatement(node);
     this.#completeExports();
   }
@@ -174,14 +172,16 @@ class Translation {
     const copied = copiedValues(node);
     // The inner parentheses keep a comma operator from separating arguments.
     if (isCopied) this.#replace(node.start, node.start, " __copySource((");
-    if (copied.length > 0) this.#replace(node.start, node.start, " __linkCopy(");
+    // A literal may follow `new`, which would apply to the call. It never starts a statement.
+    const [open, close] = node.type === "ObjectExpression" ? ["(", ")"] : [" ", ""];
+    if (copied.length > 0) this.#replace(node.start, node.start, `${open}__linkCopy(`);
     for (const child of Object.values(node).flat() as unknown[]) {
       if (!isObject(child) || !("type" in child)) continue;
       const next = child as unknown as AnyNode;
       const inner = next.type === "SpreadElement" ? next.argument : next;
       this.#visit(inner, copied.includes(next));
     }
-    if (copied.length > 0) this.#replace(node.end, node.end, ")");
+    if (copied.length > 0) this.#replace(node.end, node.end, `)${close}`);
     if (isCopied) this.#replace(node.end, node.end, "))");
   }
 
@@ -213,6 +213,7 @@ class Translation {
   /** Stripping the types from `import { type A } from "a"` leaves empty braces, which load nothing. */
   #hasOnlyTypes(node: ModuleRequest): boolean {
     if (node.type === "ExportAllDeclaration" || node.specifiers.length > 0) return false;
+    if (this.#input.text === this.#input.javaScript) return false;
     const lines = this.#input.text.split("\n").slice(node.loc!.start.line - 1, node.loc!.end.line);
     const hasBraces = this.#script.slice(node.start, node.source!.start).includes("{");
     return hasBraces && /\btype[\s/]/.test(lines.join("\n"));
@@ -256,8 +257,6 @@ class Translation {
       const pick = (name: string): Reference => {
         if (!namespace.exports.has(name))
           throw errorAt(each, this.#describeMissing(namespace, name));
-        if (namespace.specifier === BUILT_INS_SPECIFIER)
-          this.builtIns.push(name.replaceAll(/[A-Z]/g, "-$&").toLowerCase());
         return memberOf(namespace, name);
       };
       if (each.type === "ExportSpecifier")
@@ -326,6 +325,11 @@ function namesIn(node: AnyNode | null | undefined): string[] {
   if (node.type === "AssignmentPattern") return namesIn(node.left);
   if (node.type === "RestElement") return namesIn(node.argument);
   return "id" in node ? namesIn(node.id) : [];
+}
+
+function constantsIn(statement: AnyNode): string[] {
+  const node = statement.type === "ExportNamedDeclaration" ? statement.declaration : statement;
+  return node?.type === "VariableDeclaration" && node.kind === "const" ? namesIn(node) : [];
 }
 
 function assignmentTarget(node: AnyNode): AnyNode | undefined {

@@ -46,7 +46,6 @@ export function readProtocolFile(path: string): ProtocolSource {
 class ProtocolReader {
   readonly #name: string;
   readonly #imports: ImportedSource[] = [];
-  readonly #builtIns: string[] = [];
   /** The hash of each file, in the order of reading. Paths are left out, so that files can move. */
   readonly #hashes: string[] = [];
   /** Maps the real path of each file to its exports, or to `undefined` until it has been translated. */
@@ -62,7 +61,7 @@ class ProtocolReader {
     const { code } = this.#translate(this.#readText(name), name, undefined);
     const imports = this.#imports;
     const sha256 = imports.length === 0 ? this.#hashes[0]! : hash("sha256", this.#hashes.join());
-    return { name, sha256, code, imports, builtIns: this.#builtIns };
+    return { name, sha256, code, imports };
   }
 
   #readText(file: string): string {
@@ -77,7 +76,7 @@ class ProtocolReader {
 
   /** @param path The file's path from the main file's directory, unless it is the main file. */
   #translate(text: string, file: string, path: string | undefined) {
-    const translation = translateFile({
+    return translateFile({
       name: file,
       text,
       javaScript: /\.m?js$/.test(file) ? text : stripTypes(text),
@@ -90,8 +89,6 @@ class ProtocolReader {
         return this.#import(target, posix.join(posix.dirname(path ?? "."), specifier));
       },
     });
-    this.#builtIns.push(...translation.builtIns);
-    return translation;
   }
 
   #import(target: string, path: string): ResolvedImport {

@@ -5,10 +5,16 @@
  *
  * @module
  */
+import { samplePeers } from "../../lib/peer_sampling.ts";
+import { shuffle } from "../../lib/random.ts";
 import type { ProtocolRobot } from "./types.ts";
 
 /** The key of the object from which a robot, or a copy of one, reads its changing members. */
 export const SOURCE: unique symbol = Symbol("source");
+
+type RobotCopy = { -readonly [Key in keyof ProtocolRobot]: ProtocolRobot[Key] } & {
+  [SOURCE]: ProtocolRobot;
+};
 
 const LIVE_MEMBERS = ["nowMs", "known", "neighbors"] as const;
 
@@ -72,7 +78,7 @@ export function createCopyFunctions() {
     },
     /** Connects the result of a spread to the robot that it has copied, if any, and returns it. */
     __linkCopy: (copy: { [SOURCE]?: object }): object => {
-      if (hasCopiedRobot && copy[SOURCE] !== undefined) connect(copy);
+      if (hasCopiedRobot && copy[SOURCE] !== undefined) connect(copy as RobotCopy);
       return copy;
     },
   };
@@ -90,13 +96,26 @@ function standInFor(robot: Record<PropertyKey, unknown>): object {
   return standIn;
 }
 
-function connect(copy: object): void {
-  for (const [key, descriptor] of LIVE_DESCRIPTORS) {
-    if (Object.getOwnPropertyDescriptor(copy, key)?.value === PLACEHOLDER)
-      Object.defineProperty(copy, key, descriptor);
+function connect(copy: RobotCopy): void {
+  const source = copy[SOURCE];
+  // A wrapped protocol must see the same words and neighbors through the functions as through the lists.
+  if (!isPlaceholder(copy, "known") && copy.has === source.has)
+    copy.has = (word) => copy.known.includes(word);
+  if (!isPlaceholder(copy, "neighbors") && copy.randomNeighbors === source.randomNeighbors) {
+    copy.randomNeighbors = (count) => {
+      const { neighbors, random } = copy;
+      const sample = samplePeers(neighbors.length, count, random);
+      return shuffle(sample, random).map((index) => neighbors[index]!);
+    };
   }
+  for (const [key, descriptor] of LIVE_DESCRIPTORS)
+    if (isPlaceholder(copy, key)) Object.defineProperty(copy, key, descriptor);
   guardRobot(copy);
   // The target of `Object.assign` may have a class of its own.
   if (Object.getPrototypeOf(copy) === Object.prototype)
     Object.setPrototypeOf(copy, CopyableRobot.prototype);
+}
+
+function isPlaceholder(copy: object, key: string): boolean {
+  return Object.getOwnPropertyDescriptor(copy, key)?.value === PLACEHOLDER;
 }

@@ -193,3 +193,6 @@ export interface ProtocolMessage<Data = unknown> {
   /** The sender's data, or `undefined` if it gave none. */
   readonly data: Data;
 }
+
+/** The key of a built-in protocol's name. A wrapper that spreads the protocol gets its warnings through it. */
+export const BUILT_IN_NAME: unique symbol = Symbol("built-in name");

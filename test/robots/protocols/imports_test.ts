@@ -261,6 +261,31 @@ describe("wrappers", () => {
     expect(describeOverlap(planOf("rumor", { gossipMs: 5 }))).toContain("exchanges overlap");
   });
 
+  test.each([
+    ['import * as all from "hearsay/protocol"; export default { ...all.gossipsub }', true],
+    ['import { gossipsub, flood } from "hearsay/protocol"; export default { ...gossipsub }', true],
+    [
+      'import { gossipsub } from "hearsay/protocol"; export default { promisesConvergence: true, start() {} }',
+      false,
+    ],
+  ])(
+    "only the protocol that is spread decides whether a stream is needed: %s",
+    (text, isNeeded) => {
+      const plan = expect(() => planSimulation({ protocol: save({ "main.js": text }) }));
+      (isNeeded ? plan : plan.not).toThrow("without --publish-every");
+    },
+  );
+
+  test("the functions of a copy use its replaced neighbors and words", () => {
+    const file = save({
+      "main.js": `export default { promisesConvergence: false, start(robot) {
+        const { randomNeighbors, has } = { ...{ ...robot, neighbors: [7], known: [5] } };
+        throw new Error(JSON.stringify([randomNeighbors(3), has(5), has(0), new { ...{ Set } }.Set().size]));
+      } };`,
+    });
+    expect(() => run(file)).toThrow("[[7],true,false,0]");
+  });
+
   test("a copy follows the known words, and keeps what a wrapper overrides or adds", () => {
     const file = save({
       "main.js": `export default { promisesConvergence: false, start(robot) {
