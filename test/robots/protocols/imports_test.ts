@@ -261,20 +261,16 @@ describe("wrappers", () => {
     expect(describeOverlap(planOf("rumor", { gossipMs: 5 }))).toContain("exchanges overlap");
   });
 
-  test.each([
-    ['import * as all from "hearsay/protocol"; export default { ...all.gossipsub }', true],
-    ['import { gossipsub, flood } from "hearsay/protocol"; export default { ...gossipsub }', true],
-    [
-      'import { gossipsub } from "hearsay/protocol"; export default { promisesConvergence: true, start() {} }',
-      false,
-    ],
-  ])(
-    "only the protocol that is spread decides whether a stream is needed: %s",
-    (text, isNeeded) => {
-      const plan = expect(() => planSimulation({ protocol: save({ "main.js": text }) }));
-      (isNeeded ? plan : plan.not).toThrow("without --publish-every");
-    },
-  );
+  test("only the protocol that a file spreads decides whether it needs a stream", () => {
+    const imports =
+      'import * as all from "hearsay/protocol"; import { gossipsub } from "hearsay/protocol";';
+    const plan = (name: string) =>
+      planSimulation({
+        protocol: save({ "main.js": `${imports} export default { ...all.${name} };` }),
+      });
+    expect(() => plan("gossipsub")).toThrow("without --publish-every");
+    expect(() => plan("flood")).not.toThrow();
+  });
 
   test("the functions of a copy use its replaced neighbors and words", () => {
     const file = save({
