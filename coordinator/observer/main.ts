@@ -8,15 +8,19 @@ import { drawCrashTimes } from "../../lib/faults/permanent_crashes.ts";
 import { allFaultsDueMs } from "../../lib/faults/plan_duration.ts";
 import { observedAtMs } from "../../robots/protocols/choice.ts";
 import { callWithTimeout, compileProtocol } from "../../robots/protocols/compile.ts";
-import { ObserverRunner } from "../../robots/protocols/observer.ts";
+import {
+  describeObserverFailure,
+  NO_RETURN,
+  ObserverRunner,
+} from "../../robots/protocols/observer.ts";
 import { ProtocolError } from "../../robots/protocols/runner.ts";
 import { RunCrashes } from "../../robots/redis/run_crashes.ts";
 import type { ObserverReply, ObserverSettings } from "./observer_child.ts";
 import type { AssembledRound } from "./round_assembler.ts";
 
 /**
- * The coordinator ends a hanging observer much sooner than this. If it has been killed, only this
- * limit keeps the process from spinning forever.
+ * The coordinator counts CPU time, and ends a hanging observer sooner than this unless the machine is
+ * overloaded. If it has been killed, only this limit keeps the process from spinning forever.
  */
 const CALL_MS_MAX = 60_000;
 const CALL_MS_PER_ROBOT = 0.5;
@@ -45,8 +49,12 @@ function serve({ config, source, plan }: ObserverSettings): void {
       const { names, notes } = runner.observation;
       reply({ update: { row, names, notes, violation: runner.violation }, end: endOf(runner) });
     } catch (error) {
-      if (!(error instanceof ProtocolError)) throw error;
-      reply({ end: { cause: "protocol-error", reason: error.message } });
+      const hangs = (error as NodeJS.ErrnoException).code === "ERR_SCRIPT_EXECUTION_TIMEOUT";
+      if (!hangs && !(error instanceof ProtocolError)) throw error;
+      const reason = hangs
+        ? describeObserverFailure(config.protocol, round, NO_RETURN)
+        : (error as Error).message;
+      reply({ end: { cause: "protocol-error", reason } });
     }
   });
 }

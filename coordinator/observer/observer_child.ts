@@ -10,6 +10,7 @@ import type { FaultPlan } from "../../lib/faults/plan.ts";
 import type { ObservedUpdate } from "../../lib/gossip/observed_event.ts";
 import { HEARTBEAT_MS } from "../../robots/process/host_protocol.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
+import { describeObserverFailure, NO_RETURN } from "../../robots/protocols/observer.ts";
 import type { RunConfig, RunEnd } from "../../robots/redis/run_config.ts";
 import { activityOf, FreezeDetector } from "../host/freeze_detector.ts";
 import { STDERR_CHARS_MAX, summarizeError } from "../host/robot_child.ts";
@@ -72,12 +73,12 @@ export class ObserverChild {
     const { protocol, robots } = this.#config;
     const { promise, resolve } = Promise.withResolvers<ObserverReply>();
     const fail = (cause: "error" | "protocol-error", problem: string): void => {
-      const reason = `the observer of ${protocol.name} failed in round ${assembled.round}: ${problem}`;
+      const reason = describeObserverFailure(protocol, assembled.round, problem);
       resolve({ end: { cause, reason } });
     };
     const freeze = new FreezeDetector(() => activityOf(this.#process.pid ?? 0), robots);
     const watchdog = setInterval(() => {
-      if (freeze.check()) fail("protocol-error", "it did not return; look for an endless loop");
+      if (freeze.check()) fail("protocol-error", NO_RETURN);
     }, HEARTBEAT_MS);
     this.#onExit = () => fail("error", `its process ended: ${this.#exit}`);
     if (this.#exit !== undefined) this.#onExit();

@@ -20,6 +20,7 @@ import {
   hasSpread,
   nextObservedRound,
   observedAtMs,
+  type ProtocolChoice,
   type ProtocolModule,
   runningProtocol,
   type RunSchedule,
@@ -63,6 +64,18 @@ export interface ObserverRunnerOptions {
   readonly module?: ProtocolModule | undefined;
   /** The time by which all planned faults have started, or 0. `done` counts only after it. */
   readonly lastFaultMs: number;
+}
+
+/** The problem of an observer whose call was interrupted. */
+export const NO_RETURN = "it did not return; look for an endless loop";
+
+/** Says in which round an observer has failed, and why. */
+export function describeObserverFailure(
+  { name }: ProtocolChoice,
+  round: number,
+  problem: string,
+): string {
+  return `the observer of ${name} failed in round ${round}: ${problem}`;
 }
 
 export class ObserverRunner {
