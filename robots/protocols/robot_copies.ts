@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { quote } from "../../lib/format.ts";
 import { samplePeers } from "../../lib/peer_sampling.ts";
 import { shuffle } from "../../lib/random.ts";
 import type { ProtocolRobot } from "./types.ts";
@@ -50,8 +51,9 @@ const LIVE_DESCRIPTORS = LIVE_MEMBERS.map((key): [string, PropertyDescriptor] =>
     get(this: { [SOURCE]: ProtocolRobot }) {
       return this[SOURCE][key];
     },
-    set(value: unknown) {
+    set(this: RobotCopy, value: unknown) {
       Object.defineProperty(this, key, { value, writable: true });
+      followReplacement(this, key);
     },
   },
 ]);
@@ -63,6 +65,12 @@ export abstract class CopyableRobot {}
 /** Makes it an error to copy a robot in a way that file_syntax.ts does not rewrite. */
 export function guardRobot(robot: object): void {
   Object.defineProperty(robot, GUARD, GUARD_DESCRIPTOR);
+}
+
+/** @throws Error if `count` is not a valid argument of `randomNeighbors`. */
+export function checkNeighborCount(count: number): void {
+  if (!Number.isInteger(count) || count < 0)
+    throw new Error(`randomNeighbors needs a non-negative integer, got ${quote(count)}`);
 }
 
 /** Creates the two functions that the rewritten code of one file calls. */
@@ -97,25 +105,26 @@ function standInFor(robot: Record<PropertyKey, unknown>): object {
 }
 
 function connect(copy: RobotCopy): void {
-  const source = copy[SOURCE];
-  // A wrapped protocol must see the same words and neighbors through the functions as through the lists.
-  if (!isPlaceholder(copy, "known") && copy.has === source.has)
-    copy.has = (word) => copy.known.includes(word);
-  if (!isPlaceholder(copy, "neighbors") && copy.randomNeighbors === source.randomNeighbors) {
-    copy.randomNeighbors = (count) => {
-      const { neighbors, random } = copy;
-      const sample = samplePeers(neighbors.length, count, random);
-      return shuffle(sample, random).map((index) => neighbors[index]!);
-    };
+  for (const [key, descriptor] of LIVE_DESCRIPTORS) {
+    if (Object.getOwnPropertyDescriptor(copy, key)?.value === PLACEHOLDER)
+      Object.defineProperty(copy, key, descriptor);
+    else followReplacement(copy, key);
   }
-  for (const [key, descriptor] of LIVE_DESCRIPTORS)
-    if (isPlaceholder(copy, key)) Object.defineProperty(copy, key, descriptor);
   guardRobot(copy);
   // The target of `Object.assign` may have a class of its own.
   if (Object.getPrototypeOf(copy) === Object.prototype)
     Object.setPrototypeOf(copy, CopyableRobot.prototype);
 }
 
-function isPlaceholder(copy: object, key: string): boolean {
-  return Object.getOwnPropertyDescriptor(copy, key)?.value === PLACEHOLDER;
+/** Makes a copy's functions agree with a list that its wrapper has replaced, unless it has replaced them too. */
+function followReplacement(copy: RobotCopy, key: string): void {
+  const { has, randomNeighbors } = copy[SOURCE];
+  if (key === "known" && copy.has === has) copy.has = (word) => copy.known.includes(word);
+  if (key !== "neighbors" || copy.randomNeighbors !== randomNeighbors) return;
+  copy.randomNeighbors = (count) => {
+    checkNeighborCount(count);
+    const { neighbors, random } = copy;
+    const sample = samplePeers(neighbors.length, count, random);
+    return shuffle(sample, random).map((index) => neighbors[index]!);
+  };
 }

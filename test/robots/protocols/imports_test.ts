@@ -275,7 +275,9 @@ describe("wrappers", () => {
   test("the functions of a copy use its replaced neighbors and words", () => {
     const file = save({
       "main.js": `export default { promisesConvergence: false, start(robot) {
-        const { randomNeighbors, has } = { ...{ ...robot, neighbors: [7], known: [5] } };
+        const copy = { ...robot, known: [5] };
+        copy.neighbors = [7];
+        const { randomNeighbors, has } = { ...copy };
         throw new Error(JSON.stringify([randomNeighbors(3), has(5), has(0), new { ...{ Set } }.Set().size]));
       } };`,
     });
