@@ -46,7 +46,8 @@ export default {
         learned: sum("learned"),
         known: sum("known"),
         lowest: Math.min(...reports.keys()),
-        done: doneRound > 0 ? round >= doneRound : undefined,
+        // A `false` would make the run time out if no robot is up in its last round.
+        done: (doneRound > 0 && round >= doneRound) || undefined,
       };
     };
   },
