@@ -1,7 +1,7 @@
 /**
  * A model of the gossip with which the nodes of a Redis Cluster detect a crash. Each robot is a master.
  *
- * 1. A node pings each peer whose last pong is older than half the node timeout.
+ * 1. A node pings each peer whose last pong is older than half the node timeout, and one random peer per second.
  * 2. Pings and pongs carry gossip about other nodes. A recent pong in that gossip saves a ping.
  * 3. If a ping stays unanswered for the node timeout, its sender flags the peer as PFAIL.
  * 4. Once a majority agrees, a node flags the peer as FAIL, and tells all others to do the same.
