@@ -147,9 +147,7 @@ export class ObserverRunner {
       this.#ending = ending;
     } catch (error) {
       const reason = describeProtocolException(error, module);
-      throw new ProtocolError(
-        `the observer of ${run.protocol.name} failed in round ${round}: ${reason}`,
-      );
+      throw new ProtocolError(describeObserverFailure(run.protocol, round, reason));
     }
     this.#nextRound = this.#ending ? undefined : nextObservedRound(run, round);
     return this.#curve.at(-1)!;
