@@ -265,6 +265,7 @@ test("the examples in the guide to observers work", async () => {
   guide.saveFile();
   await expectOutput(1, /smallest +1?\d robots.*decided differently/);
   await expectOutput(1, /violation reproduced/);
+  await expectRun(guide);
   await expectOutput(0, /decided/);
   expect(guide.isFinished).toBe(true);
 });

@@ -104,7 +104,7 @@ test("the table of a stream starts with the cost that --measure names", async ()
 test.for([
   ["--coverage 0.5", "cannot use --coverage with --publish-every"],
   ["--measure rounds", "--measure must be one of delivered, p50_latency_ms"],
-  ["--protocol flood,swim", "an observer or a stream of words, not both"],
+  ["--protocol flood,swim", "swim: it spreads no words"],
 ])("a stream refuses %s", async ([options, error]) => {
   await expect(experiment(`--publish-every 1s ${options}`)).rejects.toThrow(error);
 });

@@ -284,7 +284,6 @@ describe("a protocol", () => {
 /** Starts r1, whose words are due after 100 and 500 ms. It is observed every 200 ms. */
 async function startObservedStream(report: string) {
   const code = `return {
-      parameters: { rounds: 3 },
       start: (robot) => ({ report() { ${report} } }),
       observe: () => ({}),
     };`;
@@ -308,7 +307,14 @@ describe("an observer and a stream together", () => {
   test("report the words that have been published by each round", async () => {
     const { store } = await startObservedStream("return robot.known;");
     const [pieces] = (await store.reports.read([r1]))!;
-    expect(pieces!.map(({ reports }) => JSON.parse(reports)[1])).toEqual([[], [0], [0], [0, 4]]);
+    // The stream ends after 800 ms, which sets the last round.
+    expect(pieces!.map(({ reports }) => JSON.parse(reports)[1])).toEqual([
+      [],
+      [0],
+      [0],
+      [0, 4],
+      [0, 4],
+    ]);
   });
 
   test("both stop when a report fails", async () => {
