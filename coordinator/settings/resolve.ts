@@ -22,6 +22,7 @@ import {
   TOPOLOGY_NAMES,
 } from "../../lib/gossip/topology.ts";
 import {
+  hasWords,
   isAntiEntropy,
   lastObservedRound,
   observeEveryMin,
@@ -84,7 +85,7 @@ export type ResolvedSettings = Pick<
 interface CallerDefaults {
   /** The number of robots if neither `robots` nor an edge list gives one. */
   readonly defaultRobots?: number | undefined;
-  /** The number of words in a simulation that has a winner, unless a secret is given. */
+  /** The number of words in a run that spreads words from the start, unless a secret is given. */
   readonly defaultWords?: number | undefined;
 }
 
@@ -126,7 +127,7 @@ export function resolveSettings(
   else if (isObserved) checkObservedRun(given, mode, gossip.protocol, faults);
   // Only a real run that has a winner uses the sample text.
   const hasText = hasOwnSecret(given) || (mode === "real" && !isObserved && !stream);
-  const usualWords = stream ? SEVERAL_WORDS : isObserved ? 1 : defaultWords;
+  const usualWords = stream ? SEVERAL_WORDS : hasWords(gossip) ? defaultWords : 1;
   const input = secretOf({ ...given, words: given.words ?? (hasText ? undefined : usualWords) });
   const wordCount = splitSecret(input).length;
   const copies = copiesOf(given, graph.robots, wordCount, faults);
@@ -272,13 +273,13 @@ function checkObservedRun(
   refuseSettings(["secret", "secretFile", "quietMs", "waitForAll"], noWinner);
   const claimRule = faults.rules.find(isClaimRule);
   if (claimRule) refuse(`the fault ${claimRule.kind}`, noWinner);
-  if (mode === "simulated")
-    refuseSettings(
-      ["timeoutMs", "deadlineMs"],
-      `set the length of the run in rounds, as in ${roundsOption(protocol, 200)}`,
-    );
   const { gossipMs = SETTINGS.gossipMs.default, faultMs = 0 } = given;
   const rounds = lastObservedRound({ protocol, gossipMs, words: 1 });
+  if (mode === "simulated")
+    refuseSettings(
+      protocol.promisesConvergence ? ["timeoutMs"] : ["timeoutMs", "deadlineMs"],
+      `set the length of the run in rounds, as in ${roundsOption(protocol, 2 * rounds)}`,
+    );
   const lengthMs = rounds * gossipMs;
   if (mode === "real" && lengthMs > DAY_MS)
     refuse(`rounds=${rounds}`, "the run would last longer than a day");

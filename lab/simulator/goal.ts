@@ -11,9 +11,11 @@ import {
   type Reading,
   type TimelineSample,
 } from "../../lib/gossip/measurements.ts";
+import { describeCongestion, type UploadCounts } from "../../lib/gossip/network.ts";
 import type { ObservedRound } from "../../lib/gossip/observation.ts";
-import type { GossipResult, GossipTotals } from "../../lib/gossip/result.ts";
+import type { GossipResult, GossipTotals, RunEnding } from "../../lib/gossip/result.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
+import { EVENT } from "./events.ts";
 import type { ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
 import type { ProtocolModule } from "../../robots/protocols/choice.ts";
 import type { SecretMessage } from "../invariants/checker.ts";
@@ -23,8 +25,7 @@ import type { SimulatedProcesses } from "./processes.ts";
 import type { ProtocolActivity } from "./protocol_activity.ts";
 import type { RobotScenario } from "./scenario.ts";
 import type { StepDispatcher } from "./step_dispatcher.ts";
-import type { TimingWheel } from "./timing_wheel.ts";
-import type { UploadCounts } from "../../lib/gossip/network.ts";
+import { type TimingWheel, WHEEL_US_MAX } from "./timing_wheel.ts";
 
 export interface GoalOptions {
   readonly scenario: RobotScenario;
@@ -167,6 +168,80 @@ export class SecretHolders {
     this.#world.sample().complete += count;
   }
 }
+
+/** Virtual time kept free after the last event, for the events that it schedules. */
+const END_MARGIN_US = 1_000_000;
+
+/**
+ * Ends a run without a winner once its measurement is over. A protocol that promises convergence may
+ * need longer than that. If the checkers are on and the faults end, its robots then continue,
+ * unmeasured, until they have converged or reach the deadline.
+ */
+export class ConvergenceWait {
+  readonly #world: WorldState;
+  readonly #options: GoalOptions;
+  readonly #lastWordMs: number;
+  #isOver = false;
+  /** Whether the final checks apply, which require all robots to be up and to have had enough time. */
+  #isSettled = false;
+
+  /** @param lastWordMs The time at which the last word is published. */
+  constructor(world: WorldState, options: GoalOptions, lastWordMs: number) {
+    this.#world = world;
+    this.#options = options;
+    this.#lastWordMs = lastWordMs;
+  }
+
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  /** Ends the run, or schedules `EVENT.end` in one round if its robots have yet to keep their promise. */
+  check(): void {
+    const { scenario, population, steps, wheel } = this.#options;
+    const { nowUs, neverHeals, isHealed, hasPendingCrashes, activity } = this.#world;
+    this.#isOver = true;
+    this.#isSettled = isHealed;
+    if (!scenario.protocol.promisesConvergence || !steps.isChecked || neverHeals) return;
+    if (isHealed && !hasPendingCrashes) {
+      if (population.haveSurvivorsConverged()) return;
+      // An exceeded bandwidth delays and drops messages like a fault that never ends.
+      this.#isSettled = describeCongestion(this.#world.uploads) === undefined;
+      if (!this.#isSettled || nowUs >= this.#deadlineUs()) return;
+      if (activity?.hasStopped) return steps.diedOut(false);
+    }
+    const nextUs = nowUs + Math.round(scenario.gossipMs * 1000);
+    this.#isSettled = false;
+    this.#isOver = 2 * nextUs - nowUs + END_MARGIN_US > WHEEL_US_MAX;
+    if (!this.#isOver) wheel.schedule(nextUs, EVENT.end, 0, 0);
+  }
+
+  /** Tells a trace where the measurement has ended, if the run goes on. */
+  noteEndOfMeasurement(): void {
+    if (!this.#isOver)
+      this.#options.steps.noted("the measurement ends; convergence is still checked");
+  }
+
+  /** Runs the final checks, and returns the ending of the measurement unless the run has failed since. */
+  finish(ending: RunEnding): RunEnding {
+    const { steps } = this.#options;
+    if (this.#isSettled || steps.failed)
+      steps.finish((robot) => this.#world.processes.isAlive(robot));
+    return steps.failed && ending.kind !== "failed" ? VIOLATED : ending;
+  }
+
+  #deadlineUs(): number {
+    const { faultsMs, gossipMs, convergenceRoundsMax } = this.#options.scenario;
+    const { crashes } = this.#options.population;
+    const lastChangeMs = Math.max(this.#lastWordMs, faultsMs, crashes.lastMs);
+    // A protocol need not repeat itself, so its faults last until the delayed messages have arrived.
+    const sinceUs = Math.max(1000 * lastChangeMs, this.#world.medium.delayedUntilUs);
+    return sinceUs + 1000 * gossipMs * convergenceRoundsMax + this.#world.medium.extraTimeUs;
+  }
+}
+
+/** The ending of a run without a winner in which a checker has found a violation. */
+export const VIOLATED: RunEnding = { kind: "failed", reason: "an invariant was violated" };
 
 /** Returns the survivors' ticks and costs until now. */
 export function totalsOf(world: WorldState, { scenario, population }: GoalOptions): Reading {

@@ -59,6 +59,14 @@ function observing(builtIn: string, result = "{ known }", properties = ""): stri
   return path;
 }
 
+/** Writes an observed protocol that promises convergence, and pushes `words` on every tick. */
+const pushing = (words: string) =>
+  fileWith(
+    "{}",
+    `onTick: () => robot.send(robot.randomNeighbors(1)[0], "push", { words: ${words} })`,
+    "promisesConvergence: true,",
+  );
+
 const unobserved = (protocol: string, settings: SettingValues) =>
   simulate(planSimulation({ protocol, ...settings }).series.base);
 
@@ -210,9 +218,37 @@ describe("an observer of words that exist at time zero", () => {
     expect(stdout).toContain("to measure their spread too, add --words 1");
   });
 
-  test("sees a promise of convergence as broken only if gossip has died out", () => {
-    expect(violationsOf("{ done: round > 2 }")).toEqual([]);
-    expect(violationsOf("{}")).toMatchObject([{ checker: "convergence" }]);
+  test.for(["{}", "{ done: round > 2 }"])("leaves a promise checked if it returns %s", (result) => {
+    expect(violationsOf(result)).toMatchObject([{ checker: "convergence" }]);
+  });
+
+  test("does not hide from a swarm that a protocol spreads only one word", async () => {
+    const protocol = pushing("robot.known.slice(0, 1)");
+    const options = `--protocol ${protocol} --swarm --seeds 2 --jobs 1 --json`;
+    const { code, stdout } = await hearsayInProcess(["sim", ...options.split(" ")], {
+      cwd: tempDirectory(),
+    });
+    expect([code, JSON.parse(stdout)]).toMatchObject([1, { words: 64, failures: 2 }]);
+  });
+
+  test("does not measure the time that a protocol needs to keep its promise", () => {
+    const protocol = `${pushing("robot.known")}:rounds=2`;
+    const { outcome } = run(protocol, { robots: 100, words: 200, copies: 1 });
+    expect(outcome.violations).toEqual([]);
+    expect(outcome.result).toMatchObject({
+      messages: { sent: 200 },
+      measurements: { all: null, isCutOff: true, end: { timeMs: 200 } },
+    });
+    const hurried = run(protocol, { robots: 100, deadlineMs: 300 }).outcome;
+    expect(hurried.violations).toMatchObject([{ what: expect.stringContaining("--deadline") }]);
+  });
+
+  test("has final figures once the components of a split graph agree", () => {
+    const settings = { topology: "line", words: 3, crash: 0.2 };
+    const { result } = run(`${pushing("robot.known")}:rounds=100`, settings).outcome;
+    const plain = unobserved("anti-entropy", settings).result!;
+    expect(plain.diedOut!.components).toBeGreaterThan(1);
+    expect(result).toMatchObject({ diedOut: plain.diedOut, measurements: { isCutOff: false } });
   });
 
   test("may not reuse the name of a column that an experiment has for the words", async () => {
