@@ -115,7 +115,11 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
     ...[
       `config      ${configText(status)}`,
       ...(observation ? [`progress    ${describeRound(config, observation.curve.at(-1))}`] : []),
-      ...(unit ? [`progress    ${progressPercent(status.knownFraction)} of ${unit}s known`] : []),
+      ...(unit
+        ? [
+            `${observation ? "knowledge" : "progress "}   ${progressPercent(status.knownFraction)} of ${unit}s known`,
+          ]
+        : []),
       ...(config.stream ? streamLines(status, config.stream) : []),
       ...(declaredSizes
         ? [`sizes       declared by the protocol for ${declaredSizes} messages`]

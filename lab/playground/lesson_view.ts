@@ -4,7 +4,7 @@
  * @module
  */
 import { capitalize, pluralize } from "../../lib/format.ts";
-import { describeDeliveries, NO_WORD_SENT } from "../../lib/gossip/deliveries.ts";
+import { describeDeliveries, describeNoWordSent } from "../../lib/gossip/deliveries.ts";
 import { describeDeclaredSizes, type GossipResult } from "../../lib/gossip/result.ts";
 import { CurveSketch } from "../../ui/web/curve_sketch.ts";
 import { type Html, html } from "../../ui/web/html.ts";
@@ -95,10 +95,11 @@ function curvesOf({ name, run, outcome }: PlayedRun, previous?: GossipResult): H
     ([label, text]) => `${capitalize(label)}: ${text}. `,
   );
   const sizes = describeDeclaredSizes(outcome.result!);
+  const noWordSent = describeNoWordSent(deliveries, payloadMessages);
   return html`${observed}
     <p class="hint">
       <strong>${name}</strong> ${sentences} ${sizes && `Sizes were ${sizes}.`}
-      ${payloadMessages === 0 && `Note: ${NO_WORD_SENT}.`}
+      ${noWordSent && `Note: ${noWordSent}.`}
     </p>
     <div class="curves">
       ${coverageByAgeChart(deliveries.coverageMs, previous?.deliveries?.coverageMs)}

@@ -246,13 +246,12 @@ export class DeliveryTally {
 
   #costsOf({ bytes, samples, lastGossipMs }: StreamWork): { bytes: number; duplicates: number } {
     const { stream, robots } = this.#options;
-    const untilMs = this.#latenciesMs.reduce(
-      (lastMs, latencyMs, at) => {
-        if (latencyMs === Infinity) return lastMs;
-        return Math.max(lastMs, publishAtMs(stream, Math.floor(at / robots)) + latencyMs);
-      },
-      Math.min(lastGossipMs, this.#endMs),
-    );
+    const lastMs = this.#latenciesMs.reduce((latestMs, latencyMs, at) => {
+      if (latencyMs === Infinity) return latestMs;
+      return Math.max(latestMs, publishAtMs(stream, Math.floor(at / robots)) + latencyMs);
+    }, lastGossipMs);
+    // After an early end, real robots still gossip and publish for a moment.
+    const untilMs = Math.min(lastMs, this.#endMs);
     const costs = { bytes, duplicates: 0 };
     for (const sample of samples) {
       if (sample.atMs - samplePeriodMs(sample.atMs) >= untilMs) costs.bytes -= sample.bytes;
@@ -286,9 +285,14 @@ export function describeStream(stream: WordStream, wordCount: number): string {
   return `${pluralize(wordCount, "word")}, one every ${formatDuration(stream.everyMs)}${warmUp}, and a cool-down of ${formatDuration(stream.coolDownMs)}`;
 }
 
-/** The note for a stream in which no message carried a word. */
-export const NO_WORD_SENT =
-  'no word was ever sent; a protocol gets each word to publish in onMessage, as a message named "publish"';
+/** Returns a note if no message of a stream carried a word. After an early end, none may have been due. */
+export function describeNoWordSent(
+  { hasEndedEarly }: Pick<DeliveryMeasurements, "hasEndedEarly">,
+  payloadMessages: number,
+): string | undefined {
+  if (payloadMessages > 0 || hasEndedEarly) return undefined;
+  return 'no word was ever sent; a protocol gets each word to publish in onMessage, as a message named "publish"';
+}
 
 /** Says which figures of a stream depend on where it ended, or returns `undefined` if none does. */
 export function describeCutOff({

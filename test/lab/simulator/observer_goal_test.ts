@@ -155,6 +155,13 @@ describe("an observer of a stream", () => {
     expect([code, stdout]).toEqual([1, expect.stringMatching(/extra=0.5:observeEvery=1\b/)]);
   });
 
+  test("gets no advice on publishing if it ends the run during the warm-up", async () => {
+    const protocol = observing("flood", '{ violation: "too early" }');
+    const args = ["sim", "--protocol", protocol, "--publish-every", "1s", "--jobs", "1"];
+    const { stdout } = await hearsayInProcess(args, { cwd: tempDirectory() });
+    expect(stdout).toMatch(/^(?!.*no word was ever sent).*too early/s);
+  });
+
   test("leaves a promise of convergence checked, even if it is done early", () => {
     const protocol = observing("flood", "{ done: true }", "promisesConvergence: true,");
     const { outcome } = run(protocol, { ...STREAM, loss: 1, faultMs: 4000 });
