@@ -41,6 +41,20 @@ test("has a record of at least ten failures for 6, 20 and 50 masters at 5 s and 
   expect(settings).toEqual(["6/5", "6/15", "20/5", "20/15", "50/5", "50/15"]);
 });
 
+test("has the spread of single failures that the guide states", () => {
+  const ratios = RECORD.clusters.flatMap(({ failures, timeoutMs }) =>
+    failures.map(({ failS }) => (1000 * failS) / timeoutMs),
+  );
+  const guide = readFileSync(
+    new URL("../../../docs/lab/redis_cluster.md", import.meta.url),
+    "utf8",
+  );
+  const [min, max] = [Math.min(...ratios), Math.max(...ratios)].map((ratio) => ratio.toFixed(1));
+  expect(guide).toContain(`Of the ${ratios.length} recorded failures, a third took more than 1.5`);
+  expect(guide).toContain(`The fastest took ${min}, and the slowest ${max}.`);
+  expect(ratios.filter((ratio) => ratio > 1.5).length / ratios.length).toBeCloseTo(1 / 3, 1);
+});
+
 test.for(RECORD.clusters)(
   "predicts $masters real masters with a node timeout of $timeoutMs ms within 12%",
   async (cluster) => {
