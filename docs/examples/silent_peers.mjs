@@ -17,10 +17,14 @@ export default {
       handlers.onMessage(message);
     }
     const counts = () => ({ got: robot.known.length - own.size, due: robot.wordCount - own.size });
-    return { ...handlers, onMessage, report: () => (isSilent ? { got: 0, due: 0 } : counts()) };
+    const startMs = robot.nowMs;
+    return { ...handlers, onMessage, report: () => (isSilent ? null : { ...counts(), startMs }) };
   },
   observe: () => (reports) => {
-    const sum = (key) => [...reports.values()].reduce((total, report) => total + report[key], 0);
-    return { honest_delivered: sum("got") / sum("due") };
+    const sum = (key) =>
+      [...reports.values()].reduce((total, each) => total + (each?.[key] ?? 0), 0);
+    if (sum("due") === 0) return { note: "no honest robot is up; silent must be below 1" };
+    const note = sum("startMs") > 0 && "honest_delivered omits the words that restarts have erased";
+    return { honest_delivered: sum("got") / sum("due"), note };
   },
 };

@@ -44,6 +44,7 @@ const protocol = z.strictObject(
     isOverlay: z.literal(true).exactOptional(),
     sha256: z.string().exactOptional(),
     wraps: z.string().exactOptional(),
+    inherited: z.array(z.string()).readonly().exactOptional(),
   },
   "an object",
 );

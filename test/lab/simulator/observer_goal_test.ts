@@ -10,6 +10,7 @@ import { planSimulation } from "../../../lab/sweep/plan.ts";
 import { describeDeliveries } from "../../../lib/gossip/deliveries.ts";
 import { curveCsv } from "../../../lib/gossip/observation.ts";
 import { robotName } from "../../../lib/ids.ts";
+import { PACKAGE_ROOT } from "../../../lib/platform/paths.ts";
 import { shrink } from "../../../lib/simulation/shrink.ts";
 import { Tally } from "../../../lib/simulation/tally.ts";
 import { encodeMessage } from "../../../robots/engine/envelope.ts";
@@ -175,6 +176,29 @@ describe("an observer of a stream", () => {
   ] as const)("refuses bad input: %s %s %j", ([parameters, result, settings, error]) => {
     const protocol = observing("flood", result) + parameters;
     expect(() => run(protocol, { ...STREAM, ...settings })).toThrow(error);
+  });
+});
+
+describe("the example with silent peers", () => {
+  const example = join(PACKAGE_ROOT, "docs/examples/silent_peers.mjs");
+
+  test.for([
+    ["", { killEveryMs: 1000 }, [expect.stringContaining("that restarts have erased")]],
+    [":silent=33", {}, [expect.stringContaining("silent must be below 1")]],
+    ["", {}, []],
+  ] as const)("with %s %j has the notes %j", ([parameters, settings, notes]) => {
+    expect(run(example + parameters, { publishEveryMs: 100, words: 5, ...settings }).notes).toEqual(
+      notes,
+    );
+  });
+
+  test("is printed without the defaults that it shares with gossipsub", async () => {
+    const cwd = tempDirectory();
+    const code = readFileSync(example, "utf8").replace("silent: 0.33", "D: 8, $&");
+    writeFileSync(join(cwd, "p.mjs"), code);
+    const options = "--protocol p.mjs:D=6:joinMs=500 --publish-every 1s --words 1 --jobs 1 --json";
+    const { stdout } = await hearsayInProcess(["sim", ...options.split(" ")], { cwd });
+    expect(JSON.parse(stdout).protocol).toBe("p.mjs:D=6:joinMs=500:silent=0.33:observeEvery=1");
   });
 });
 
