@@ -45,18 +45,24 @@ const GUARD_DESCRIPTOR: PropertyDescriptor = {
   },
 };
 
-const LIVE_DESCRIPTORS = LIVE_MEMBERS.map((key): [string, PropertyDescriptor] => [
-  key,
-  {
-    get(this: { [SOURCE]: ProtocolRobot }) {
-      return this[SOURCE][key];
-    },
-    set(this: RobotCopy, value: unknown) {
-      Object.defineProperty(this, key, { value, writable: true });
-      followReplacement(this, key);
-    },
-  },
-]);
+/** The setters of a copy. Each replaces a live member, or makes it follow the robot if given the placeholder. */
+const LIVE_SETTERS = LIVE_MEMBERS.map((key) => {
+  function get(this: RobotCopy): unknown {
+    return this[SOURCE][key];
+  }
+  function set(this: RobotCopy, value: unknown): void {
+    const isReplaced = value !== PLACEHOLDER;
+    if (isReplaced) checkReplacement(key, value);
+    // The setter stays, so that it checks later assignments too.
+    Object.defineProperty(this, key, {
+      get: isReplaced ? () => value : get,
+      set,
+      configurable: true,
+    });
+    if (isReplaced) followReplacement(this, key);
+  }
+  return [key, set] as const;
+});
 
 /** The base of a robot and its copies. `instanceof` is several times faster than finding a property. */
 // oxlint-disable-next-line typescript/no-extraneous-class
@@ -105,15 +111,32 @@ function standInFor(robot: Record<PropertyKey, unknown>): object {
 }
 
 function connect(copy: RobotCopy): void {
-  for (const [key, descriptor] of LIVE_DESCRIPTORS) {
-    if (Object.getOwnPropertyDescriptor(copy, key)?.value === PLACEHOLDER)
-      Object.defineProperty(copy, key, descriptor);
-    else followReplacement(copy, key);
+  for (const [key, set] of LIVE_SETTERS) {
+    const own = Object.getOwnPropertyDescriptor(copy, key);
+    if (own?.writable) set.call(copy, own.value);
+    else if (own?.configurable && own.set !== set) followGetter(copy, key, own);
   }
   guardRobot(copy);
   // The target of `Object.assign` may have a class of its own.
   if (Object.getPrototypeOf(copy) === Object.prototype)
     Object.setPrototypeOf(copy, CopyableRobot.prototype);
+}
+
+/** Checks each result of a wrapper's getter. Its property becomes fixed, so it is wrapped only once. */
+function followGetter(copy: RobotCopy, key: string, own: PropertyDescriptor): void {
+  // When a built-in protocol calls the getter, no line of the wrapper is on the stack.
+  const error = new Error();
+  const get = (): unknown => checkReplacement(key, own.get?.call(copy), error);
+  Object.defineProperty(copy, key, { get, configurable: false });
+  followReplacement(copy, key);
+}
+
+/** Returns `value`. @throws Error, which is `error` if given, if a list is replaced by anything but an array. */
+function checkReplacement(key: string, value: unknown, error?: Error): unknown {
+  if (key === "nowMs" || Array.isArray(value)) return value;
+  const type = Object.prototype.toString.call(value).slice("[object ".length, -1);
+  const message = `a replacement of robot.${key} must be an array, got a value of type ${type}`;
+  throw Object.assign(error ?? new Error(), { message });
 }
 
 /** Makes a copy's functions agree with a list that its wrapper has replaced, unless it has replaced them too. */

@@ -250,6 +250,7 @@ describe("wrappers", () => {
     "Object.create(robot, { send: { value: send } })",
     "{ ...Object.create(Object.freeze({ ...robot })) }",
     "{ ...new Proxy(robot, {}) }",
+    "Object.assign({ ...robot, nowMs: 0, known: [] }, robot)",
   ])("the copy %s follows the time", (copy) => {
     expectSameRun("gossipsub", copy);
   });
@@ -282,6 +283,25 @@ describe("wrappers", () => {
       } };`,
     });
     expect(() => run(file)).toThrow("[[7],true,false,0]");
+  });
+
+  test.each([
+    ["neighbors", "copy = { ...robot, neighbors: new Set(robot.neighbors) }"],
+    ["known", "copy = Object.assign({}, robot, { known: new Set() })"],
+    ["neighbors", "copy = { ...robot, get neighbors() { return new Set(); } }"],
+    ["known", "copy = { ...robot, get known() { return new Set(); } }"],
+    ["neighbors", "copy.neighbors = new Set()"],
+    ["neighbors", "copy.neighbors = [2]; copy.neighbors = new Set()"],
+    ["known", "copy = { ...robot, known: [] }; Object.assign(copy, { known: new Set() })"],
+  ])("refuses a Set as %s in %s", (key, statement) => {
+    const message = errorOf({
+      "main.js": `import { rumor } from "hearsay/protocol";
+        export default { ...rumor, start(robot, parameters) { let copy = { ...robot };
+          ${statement};
+          return rumor.start(copy, parameters);
+        } };`,
+    });
+    expect(message).toContain(`robot.${key} must be an array, got a value of type Set (main.js:3)`);
   });
 
   test("a copy follows the known words, and keeps what a wrapper overrides or adds", () => {
