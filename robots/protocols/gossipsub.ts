@@ -73,8 +73,11 @@ const gossipsub: Protocol<GossipsubParameters> = {
     check("backoffMs", backoffMs, 0);
     check("joinMs", joinMs, 0);
     check("timeoutMs", timeoutMs, 1);
-    if (gossipFactor < 0 || gossipFactor > 1) {
+    if (!(gossipFactor >= 0 && gossipFactor <= 1)) {
       throw new Error(`gossipFactor must be from 0 to 1, got ${gossipFactor}`);
+    }
+    if (typeof parameters.floodPublish !== "boolean") {
+      throw new Error(`floodPublish must be true or false, got ${String(parameters.floodPublish)}`);
     }
   },
 

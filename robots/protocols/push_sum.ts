@@ -27,7 +27,7 @@ function inputOf(id: number): number {
 const pushSum: Protocol<PushSumParameters, PushSumData, number> = {
   parameters: { epsilon: 1e-6, rounds: 1000 },
   validate({ epsilon }) {
-    if (epsilon <= 0) throw new Error(`epsilon must be positive, got ${epsilon}`);
+    if (!(epsilon > 0)) throw new Error(`epsilon must be positive, got ${epsilon}`);
   },
   start(robot) {
     let sum = inputOf(robot.id);

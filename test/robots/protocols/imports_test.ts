@@ -11,6 +11,7 @@ import {
   needsStream,
 } from "../../../robots/protocols/choice.ts";
 import { compileProtocol } from "../../../robots/protocols/compile.ts";
+import * as builtIns from "../../../robots/protocols/mod.ts";
 import { readProtocolFile } from "../../../robots/protocols/read_file.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
@@ -260,6 +261,25 @@ describe("wrappers", () => {
     const early = planOf("gossipsub", { publishEveryMs: 100, warmUpMs: 0 });
     expect(describeShortWarmUp(early)).toContain("before gossipsub has its mesh");
     expect(describeOverlap(planOf("rumor", { gossipMs: 5 }))).toContain("exchanges overlap");
+  });
+
+  test.each(Object.entries(builtIns))("%s refuses to lack any of its parameters", (name, inner) => {
+    // Every observer has defaults for rounds and observeEvery.
+    for (const key of Object.keys(inner.parameters ?? {}).filter(
+      (each) => !/^(rounds|observeEvery)$/.test(each),
+    )) {
+      const message = errorOf({
+        "main.js": `import { ${name} as inner } from "hearsay/protocol";
+          const { ${key}, ...parameters } = inner.parameters;
+          export default { ...inner, parameters };`,
+      });
+      expect(message).toMatch(new RegExp(`: ${key} must .*got undefined`));
+      expect(message).toContain(`; add ...${name}.parameters to its parameters`);
+    }
+  });
+
+  test("does not suggest the built-in parameters to a wrapper that has them", () => {
+    expect(() => run(`${wrapperOf("push-sum", "robot")}:epsilon=0`)).toThrow(/positive, got 0$/);
   });
 
   test("only the protocol that a file spreads decides whether it needs a stream", () => {
