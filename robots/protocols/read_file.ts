@@ -7,7 +7,7 @@
  */
 import { hash } from "node:crypto";
 import { existsSync, readFileSync, realpathSync } from "node:fs";
-import { dirname, join, posix } from "node:path";
+import { dirname, join, posix, relative } from "node:path";
 import { stripTypes } from "../../lib/platform/import_default.ts";
 import { decodeText } from "../../lib/platform/read_input.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -106,8 +106,12 @@ class ProtocolReader {
     throw new Error("the imports form a cycle; move what the files share into another file");
   }
 
-  #load(file: string, path: string): ResolvedImport {
+  #load(file: string, writtenPath: string): ResolvedImport {
     const text = this.#readText(file);
+    // Behind a symbolic link, the path that the imports spell out may lead to another file, or to none.
+    const writtenName = importedName(this.#name, writtenPath);
+    const isSameFile = existsSync(writtenName) && realpathSync.native(writtenName) === file;
+    const path = isSameFile ? writtenPath : relative(dirname(this.#name), file);
     const name = importedName(this.#name, path);
     try {
       if (file.endsWith(".json")) {

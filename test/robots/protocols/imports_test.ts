@@ -1,5 +1,5 @@
 /** Tests protocols that consist of several files, or that wrap a built-in protocol. */
-import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 import { describe, expect, test } from "vitest";
 import { describeOverlap } from "../../../coordinator/settings/overlap.ts";
@@ -213,6 +213,25 @@ describe("imports", () => {
     symlinkSync("..1", join(mount, "..data"));
     symlinkSync("..data/main.js", join(mount, "main.js"));
     expect(readProtocolFile(join(mount, "main.js")).sha256).toBe(readProtocolFile(real).sha256);
+  });
+
+  test.each([
+    ["a linked main file", "current.js", "real/v1/main.js", "current.js", "real/a.js"],
+    ["a linked directory of imports", "lib", "real/v1", "main.js", "real/a.js"],
+    ["a linked directory of the main file", "lib", "real/v1", "lib/main.js", "real/a.js"],
+    ["a link that keeps the path valid", "mount", "real", "mount/v1/main.js", "mount/a.js"],
+  ])("names the file of an error behind %s", (_, link, target, main, expected) => {
+    for (const mistake of ["null.x", "let a = ;"]) {
+      const first = save({
+        "main.js": 'export { default } from "./lib/main.js"',
+        "a.js": "",
+        "real/v1/main.js": 'import "../a.js"; export default {}',
+        "real/a.js": mistake,
+      });
+      const directory = realpathSync.native(dirname(first));
+      symlinkSync(target, join(directory, link));
+      expect(() => run(join(directory, main))).toThrow(`(${join(directory, expected)}:1)`);
+    }
   });
 });
 
