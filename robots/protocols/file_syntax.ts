@@ -58,6 +58,9 @@ const BUILT_INS_SPECIFIER = "hearsay/protocol";
 /** The variable that replaces `export default`. */
 const DEFAULT_EXPORT = "__default";
 
+/** The variables that translated code uses, which a file's own would hide or collide with. */
+const RESERVED_NAMES = [DEFAULT_EXPORT, "__files", "__builtIns", "__copySource", "__linkCopy"];
+
 /** An error that may have a position, as those of acorn do. */
 interface LocatedError extends Error {
   readonly loc?: { readonly line: number };
@@ -205,8 +208,8 @@ class Translation {
     this.#locals.set("default", name ?? DEFAULT_EXPORT);
     if (name !== undefined) return this.#replace(start, declaration.start, ";");
     // The value may be in parentheses, which its node does not include.
-    const keywordEnd = this.#script.indexOf("default", start) + "default".length;
-    this.#replace(start, keywordEnd, `;const ${DEFAULT_EXPORT} =`);
+    const [keywords] = /^export(\s|\/\/.*|\/\*[^]*?\*\/)*default/.exec(this.#script.slice(start))!;
+    this.#replace(start, start + keywords.length, `;const ${DEFAULT_EXPORT} =`);
     this.#replace(end, end, ";");
   }
 
@@ -274,8 +277,8 @@ class Translation {
       return "cannot import antiEntropy, which is part of the engine and has no start function to wrap; wrap rumor or flood, or write the exchange in your own file";
     const missing = name === "default" ? "default export" : `export named ${quote(name)}`;
     const names = formatList([...exports.keys()]) || "nothing";
-    const { text, javaScript } = this.#input;
-    const hint = /^[A-Z]/.test(name) && text !== javaScript ? `; a type needs "import type"` : "";
+    const mayBeType = /^[A-Z]/.test(name) && /\.m?ts$/.test(this.#input.name);
+    const hint = mayBeType ? `; a type needs "import type"` : "";
     return `${JSON.stringify(specifier)} has no ${missing}; it exports ${names}${hint}`;
   }
 
@@ -355,6 +358,8 @@ function errorAt(node: AnyNode, message: string): LocatedError {
 }
 
 function problemOf(node: AnyNode): string | undefined {
+  if (node.type === "Identifier" && RESERVED_NAMES.includes(node.name))
+    return `the name ${node.name} is reserved; choose another`;
   if (node.type === "ImportExpression")
     return "import() is not allowed, because all files are hashed before the run; use an import statement";
   if (node.type === "MetaProperty" && node.meta.name === "import")

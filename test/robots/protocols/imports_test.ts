@@ -113,6 +113,12 @@ describe("imports", () => {
     ['import b from "./ok.js"', '"./ok.js" has no default export'],
     ['export { b } from "./ok.js"', 'has no export named "b"'],
     ['import { A } from "./ok.js"; let b: A', 'a type needs "import type"'],
+    ['import { A } from "./ok.js"', 'a type needs "import type"'],
+    ["const __files = 1", "the name __files is reserved"],
+    ["let __default; export default 1", "the name __default is reserved"],
+    ['import { a as __builtIns } from "./ok.js"', "the name __builtIns is reserved"],
+    ["(function (__linkCopy) { return { ...[] } })()", "the name __linkCopy is reserved"],
+    ["function __copySource() {}", "the name __copySource is reserved"],
     ['import { a } from "./both.js"', 'has no export named "a"'],
     ['import { a } from "./data.json"', "it exports default"],
     ['import "../main.js"', "the imports form a cycle"],
@@ -154,6 +160,15 @@ describe("imports", () => {
     expect(message).toContain(problem);
     expect(message).toMatch(/^[^\n]* \(lib\/inner\.ts:3\)$/);
   });
+
+  test.each(["/* default */", "// default\n", "/* default\n */ /**/"])(
+    "ignores the comment %j inside export default",
+    (comment) => {
+      expect(compile({ "main.js": `export ${comment} default /* default */ 5` }).evaluate()).toBe(
+        5,
+      );
+    },
+  );
 
   test.each(["[\n1,\n]\n\n", '{\n"a": 1\n"b": 2\n}', "[\n1,\nNaN,\n2\n]", "[\n1,\n2"])(
     "reports the line of the mistake in the JSON %j",
