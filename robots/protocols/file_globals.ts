@@ -52,7 +52,9 @@ export function bindGlobals(
   compile: (body: string, parameters: string[]) => unknown,
 ): FileFunction {
   const globals: Record<string, unknown> = {
-    Math: Object.create(Math, { random: { value: forbid("Math.random", USE_RANDOM) } }),
+    Math: Object.freeze(
+      Object.create(Math, { random: { value: forbid("Math.random", USE_RANDOM) } }),
+    ),
     console,
     // All robots and runs of a process share the built-in protocols.
     __builtIns: deepFreeze({ ...builtIns }),

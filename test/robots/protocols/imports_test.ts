@@ -145,6 +145,13 @@ describe("imports", () => {
     ['import { list } from "./ok.js"; list = 2', "Assignment to constant"],
     ['import * as ok from "./ok.js"; ok.list = 2', "read only"],
     ['import data from "./data.json"; data.list[0].a = 2', "read only"],
+    ...["sort(() => -1)", "shift()", "pop()", "push(1)", "splice(0, 1)", "unshift(1)"].map(
+      (call) => [
+        `import data from "./data.json"; data.list.${call}`,
+        "copy it first, because those are frozen",
+      ],
+    ),
+    ["Math.n = 1", "not extensible"],
     ['import { swim } from "hearsay/protocol"; swim.parameters.fanout = 1', "read only"],
     ['import { swim } from "hearsay/protocol"; swim.start.calls = 1', "not extensible"],
     ['import { gossipsub } from "hearsay/protocol"; gossipsub.upkeep.pop()', "Cannot delete"],
@@ -155,7 +162,7 @@ describe("imports", () => {
       "lib/ok.js": "export let a = 1; a++; export const list = [];",
       "lib/other.js": "export const a = 1;",
       "lib/both.js": 'export * from "./ok.js"; export * from "./other.js";',
-      "lib/data.json": '{ "list": [{ "a": 1 }] }',
+      "lib/data.json": '{ "list": [{ "a": 1 }, 2] }',
     });
     expect(message).toContain(problem);
     expect(message).toMatch(/^[^\n]* \(lib\/inner\.ts:3\)$/);
