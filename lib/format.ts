@@ -116,6 +116,11 @@ export function quote(value: unknown, charactersMax: number = QUOTE_CHARACTERS_M
   return `${structuredClone(text.slice(0, charactersMax))}…`;
 }
 
+/** Like {@linkcode quote}, but marks a bigint, as in `10n`, for an error that asks for a number. */
+export function quoteNumber(value: unknown): string {
+  return typeof value === "bigint" ? `${quote(value)}n` : quote(value);
+}
+
 /**
  * Serializes a value as JSON. If the value is too deeply nested to serialize in full, only the
  * first `length` characters are guaranteed to be accurate.

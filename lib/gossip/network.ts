@@ -9,7 +9,14 @@
  * @module
  */
 import { InvalidValueError } from "../errors.ts";
-import { durationArgument, formatThousands, parseDuration, pluralize, quote } from "../format.ts";
+import {
+  durationArgument,
+  formatThousands,
+  parseDuration,
+  pluralize,
+  quote,
+  quoteNumber,
+} from "../format.ts";
 import { KeyedRandom } from "../random.ts";
 
 /** The latency of simulated robots without `--latency`. */
@@ -208,7 +215,7 @@ export function transmissionMs(bytes: number, mbitPerSec = Infinity): number {
 export function checkDeclaredSize(sizeBytes: number, mbitPerSec: number | undefined): void {
   if (!Number.isInteger(sizeBytes) || sizeBytes < 0 || sizeBytes > SIZE_BYTES_MAX)
     throw new Error(
-      `sizeBytes must be an integer from 0 to ${formatThousands(SIZE_BYTES_MAX)}, got ${quote(sizeBytes)}`,
+      `sizeBytes must be an integer from 0 to ${formatThousands(SIZE_BYTES_MAX)}, got ${quoteNumber(sizeBytes)}`,
     );
   if (transmissionMs(sizeBytes, mbitPerSec) > TRANSMISSION_MINUTES_MAX * 60_000)
     throw new Error(

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { quote } from "../../lib/format.ts";
+import { quoteNumber } from "../../lib/format.ts";
 import { samplePeers } from "../../lib/peer_sampling.ts";
 import { shuffle } from "../../lib/random.ts";
 import type { ProtocolRobot } from "./types.ts";
@@ -65,8 +65,11 @@ const LIVE_SETTERS = LIVE_MEMBERS.map((key) => {
 });
 
 /** The base of a robot and its copies. `instanceof` is several times faster than finding a property. */
-// oxlint-disable-next-line typescript/no-extraneous-class
-export abstract class CopyableRobot {}
+export abstract class CopyableRobot {
+  toJSON(): never {
+    throw new Error("cannot convert a robot to JSON; pick its properties, as in { id: robot.id }");
+  }
+}
 
 /** Makes it an error to copy a robot in a way that file_syntax.ts does not rewrite. */
 export function guardRobot(robot: object): void {
@@ -76,7 +79,7 @@ export function guardRobot(robot: object): void {
 /** @throws Error if `count` is not a valid argument of `randomNeighbors`. */
 export function checkNeighborCount(count: number): void {
   if (!Number.isInteger(count) || count < 0)
-    throw new Error(`randomNeighbors needs a non-negative integer, got ${quote(count)}`);
+    throw new Error(`randomNeighbors needs a non-negative integer, got ${quoteNumber(count)}`);
 }
 
 /** Creates the two functions that the rewritten code of one file calls. */
@@ -88,7 +91,7 @@ export function createCopyFunctions() {
     __copySource: (value: unknown): unknown => {
       if (!(value instanceof CopyableRobot)) return value;
       hasCopiedRobot = true;
-      return standInFor(value as Record<string, unknown>);
+      return standInFor(value as unknown as Record<string, unknown>);
     },
     /** Connects the result of a spread to the robot that it has copied, if any, and returns it. */
     __linkCopy: (copy: { [SOURCE]?: object }): object => {
