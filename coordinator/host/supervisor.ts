@@ -318,7 +318,7 @@ export class RobotSupervisor {
     const next = this.robots.exited(record, hasFailedToStart ? 0 : uptimeMs);
     if (next === undefined) return;
     if (exit.wasSpinning) {
-      const reason = `${robot} stopped responding while running ${this.#options.protocolSource?.name}; look for an endless loop in the protocol`;
+      const reason = `${robot} stopped responding while running ${this.#options.protocolSource?.name}; look for an endless loop in the protocol, or for costly work outside its functions: every robot runs the top level of each file and keeps its own result`;
       await this.#store.end({ cause: "protocol-error", reason });
       return this.#host.onAttemptOver();
     }

@@ -57,6 +57,10 @@ const CALL_SECONDS_MAX = 10;
 /** An observer of more robots than this gets proportionally longer, as it does in a real run. */
 const OBSERVED_ROBOTS_PER_LIMIT = 100_000;
 
+/** Explains the least obvious way in which a protocol file can fill the heap. */
+const FILE_MEMORY_HINT =
+  "; note that every robot runs the top level of each file and keeps its own result";
+
 export class SimThread {
   readonly #worker: Worker;
   readonly #signals = new Int32Array(
@@ -66,11 +70,14 @@ export class SimThread {
   #error: Error | undefined;
   #hasExited = false;
   #taskCount = 0;
+  /** Whether the current task runs a protocol file. */
+  #runsFile: boolean;
   /** The rounds of the latest run that has sent any, and the value of `done` during that run. */
   #observed: { readonly done: number; readonly curve: ObservedRound[] } | undefined;
 
   constructor(options: SimThreadOptions = {}) {
     const { simulator, protocolSource, isMuted = false, heapMb = 0, robots = 0 } = options;
+    this.#runsFile = protocolSource !== undefined;
     Atomics.store(this.#signals, SIGNAL.currentRound, NO_ROUND);
     const settings: WorkerSettings = {
       simulator: simulator?.href,
@@ -100,7 +107,9 @@ export class SimThread {
     });
     this.#worker.on("error", (error: NodeJS.ErrnoException) => {
       if (error?.code === "ERR_WORKER_OUT_OF_MEMORY")
-        this.#error ??= new WorkerExitError("it ran out of memory");
+        this.#error ??= new WorkerExitError(
+          `it ran out of memory${this.#runsFile ? FILE_MEMORY_HINT : ""}`,
+        );
       // Errors lose their class on the way from the worker.
       this.#error ??=
         error?.name === "UserError"
@@ -134,6 +143,7 @@ export class SimThread {
   ): Promise<Extract<TaskResult, { readonly kind: K }>> {
     if (this.#hasExited) return Promise.reject(this.#error);
     this.#taskCount += 1;
+    if ("protocolSource" in task) this.#runsFile = task.protocolSource !== undefined;
     this.#observed = undefined;
     return new Promise((resolve, reject) => {
       this.#waiting = {

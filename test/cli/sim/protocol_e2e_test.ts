@@ -272,6 +272,16 @@ describe("a mistake in a protocol", () => {
     },
   );
 
+  test("gets a hint if the robots' copies of its top level fill the memory", async () => {
+    writeProtocol("return { isIdle: () => index.length > 0 };");
+    editProtocol("export default", "const index = Array(100_000).fill(0); export default");
+    const { code, stderr } = await startHearsay("sim --protocol mine.js --robots 1000".split(" "), {
+      env: { NODE_OPTIONS: "--max-old-space-size=128" },
+    }).finished;
+    expect(code).toBe(2);
+    expect(stderr).toMatch(/it ran out of memory; .*every robot runs the top level of each file/);
+  });
+
   test("does not keep Ctrl-C from working", { ...LONG, ...REQUIRES_LINUX }, async () => {
     writeProtocol(`console.log("looping"); for (;;);`);
     const running = startHearsay(["sim", "--protocol", "mine.js"]);

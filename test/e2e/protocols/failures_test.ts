@@ -139,7 +139,7 @@ for (const [rows, tier] of byTier<[name: string, body: string, options: string, 
       "an endless loop",
       "while (robot.id === 2); return {};",
       "--robots 2",
-      /r2 stopped responding while running p\.js; look for an endless loop/,
+      /r2 stopped responding while running p\.js; look for an endless loop.*top level of each file/,
     ],
   ],
 ))
