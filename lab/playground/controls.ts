@@ -73,7 +73,7 @@ export function showControls(settings: Settings, protocol: ProtocolChoice | unde
   find("#robots", HTMLInputElement).value = String(SIZES.findLastIndex((size) => size <= robots));
   find("#robots").setAttribute("aria-valuetext", String(robots));
   find("#robots-shown").textContent = String(robots);
-  const values = { ...settings, publishEveryMs: publishEveryMsOf(settings) };
+  const values = { ...settings, publishEveryMs: publishEveryMsOf(settings, protocol) };
   for (const [name, unit] of SLIDERS) {
     showSlider(name, values[name], unit);
   }

@@ -86,7 +86,7 @@ export function planOf(settings: Settings, protocol = protocolOf(settings)): Pla
     hasEffect(name, settings, protocol) ? settings[name] : undefined;
   const topology = topologyOf(settings);
   const usesWords = hasWords({ protocol });
-  const everyMs = (usesWords && publishEveryMsOf(settings)) || undefined;
+  const everyMs = (usesWords && publishEveryMsOf(settings, protocol)) || undefined;
   if (everyMs && protocol.isObserved && "rounds" in settings.parameters)
     throw new InvalidValueError("a stream sets the length of the run, so rounds has no effect");
   const base: RobotScenario = {

@@ -157,7 +157,7 @@ export function hasEffect(name: string, settings: Settings, choice?: ProtocolCho
     case "publishEveryMs":
       return choice === undefined || hasWords({ protocol: choice });
     case "quietMs":
-      return !choice?.isObserved && publishEveryMsOf(settings) === 0;
+      return !choice?.isObserved && publishEveryMsOf(settings, choice) === 0;
     default:
       return true;
   }
@@ -166,9 +166,12 @@ export function hasEffect(name: string, settings: Settings, choice?: ProtocolCho
 /**
  * Returns the time between the run's words, or 0 without a stream. A protocol that needs a stream gets
  * one here instead of in the settings, so that the next protocol does not inherit it.
+ *
+ * @param choice The protocol, once it has loaded. A draft may wrap another one than the menu shows.
  */
-export function publishEveryMsOf({ protocol, publishEveryMs }: Settings): number {
-  return publishEveryMs || (needsStream({ name: protocol }) ? PUBLISH_STEP_MS : 0);
+export function publishEveryMsOf(settings: Settings, choice?: ProtocolChoice): number {
+  const name = choice?.wraps ?? settings.protocol;
+  return settings.publishEveryMs || (needsStream({ name }) ? PUBLISH_STEP_MS : 0);
 }
 
 /** Checks whether a built-in protocol is written as a protocol file. Only anti-entropy is not. */

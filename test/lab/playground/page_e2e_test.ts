@@ -3,7 +3,7 @@
  * run from the `hearsay sim` command that it displays.
  */
 import { execFile } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -485,6 +485,18 @@ describe("playground editor", () => {
     await page.fill("#publishEveryMs", "200");
     await page.selectOption("#protocol", "flood");
     await expectText(page, "#command", /flood.ts.*--publish-every 200ms/);
+  });
+
+  it("gives a wrapper of gossipsub a stream, for as long as it is the draft", async () => {
+    const { page, errors } = await open("protocol=flood&isEditing=true");
+    await pauseAtStart(page);
+    await runDraft(page, readFileSync(join(ROOT, "docs/examples/silent_peers.mjs"), "utf8"));
+    await expectText(page, "#publishEveryMs-shown", "100 ms");
+    await expectText(page, "#curves", "honest_delivered");
+    await expectDownloadRepeats(page);
+    await runDraft(page, SOURCES["flood"]!);
+    await expectText(page, "#publishEveryMs-shown", "off");
+    expect(errors).toEqual([]);
   });
 
   it("says that the bytes of a draft's stream count declared sizes", async () => {
