@@ -250,6 +250,42 @@ describe("the main job", REQUIRES_SIM_REDIS, () => {
     expect(startsMs.filter((atMs) => atMs < startsMs[0]! + 5000).length).toBeLessThanOrEqual(10);
   });
 
+  test("leaves a robot to its host while outages of Redis recur, each shorter than a lease", async () => {
+    const directory = await installJob();
+    const commands = {
+      coordinator: "run --run job --robots 2 --hosted 0 --loss 0 --quiet-period 1m --timeout 5m",
+      near: "host job --wait 1m --hosted 2",
+      far: "host job --wait 1m --hosted 2",
+    };
+    await simulate({ shrink: false, out: false }, async (sim) => {
+      let starts = 0;
+      await sim.redis("redis");
+      for (const [name, command] of Object.entries(commands))
+        await sim.host(name, "./machine_program.ts", {
+          args: [
+            join(directory, "bin/hearsay.mjs"),
+            ...`${command} --redis redis://redis --log-level debug`.split(" "),
+          ],
+          readOnly: [directory],
+          onOutput: (line) => void (starts += Number(line.includes("robot-spawned"))),
+        });
+      await sim.sleep(8000);
+      const startsBefore = starts;
+      // The time between two outages is too short for a distant host to reconnect.
+      sim.partition(["far"]);
+      for (let outage = 0; outage < 4; outage++) {
+        sim.pause("redis");
+        sim.resetConnections("redis");
+        await sim.sleep(1200);
+        sim.resume("redis");
+        await sim.sleep(1000);
+      }
+      assert.equal(starts, startsBefore, "a robot was taken over during the outages");
+      await sim.sleep(5000);
+      sim.sometimes("the robot was taken over afterward")(starts === startsBefore + 1);
+    });
+  });
+
   test.for([1, 4])(
     "wins with --wait-for-all if crashes follow convergence, in groups of %i",
     async (size) => {
