@@ -312,10 +312,9 @@ describe("wrappers", () => {
       const message = errorOf({
         "main.js": `import { ${name} as inner } from "hearsay/protocol";
           const { ${key}, ...parameters } = inner.parameters;
-          export default { ...inner, parameters };`,
+          export default { ...inner, parameters, validate() {} };`,
       });
-      expect(message).toMatch(new RegExp(`: ${key} must .*got undefined`));
-      expect(message).toContain(`; add ...${name}.parameters to its parameters`);
+      expect(message).toContain(`lacks the parameter ${key}; add ...${name}.parameters to its`);
     }
   });
 
