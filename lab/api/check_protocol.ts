@@ -16,7 +16,7 @@ import type { Violation } from "../../lib/simulation/outcome.ts";
 import type { ShrunkScenario } from "../../lib/simulation/shrink.ts";
 import { cutShortRemark } from "../../lib/simulation/shrinking.ts";
 import type { Tally } from "../../lib/simulation/tally.ts";
-import { hasSpread } from "../../robots/protocols/choice.ts";
+import { hasSpread, hasWinner } from "../../robots/protocols/choice.ts";
 import { settingArguments, type SettingName, settingOf } from "../../robots/settings.ts";
 import { shellCommand } from "../../ui/terminal/printable.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
@@ -181,7 +181,7 @@ function summaryOf(
   const [first] = tally.found;
   const problem = first
     ? `seed ${first.seed} failed, but not when it ran again: ${violationText(first.violation)}`
-    : (died ?? inconclusive ?? whyStreamIsInconclusive(base, tally));
+    : (died ?? inconclusive ?? whyPromiseIsUnchecked(base, tally));
   if (problem !== undefined)
     throw new ProtocolCheckError("ERR_PROTOCOL_INCONCLUSIVE", `inconclusive: ${problem}`);
   const fired = Array.from(tally.rules, ([kind, count]) => [kind, count.fired] as const);
@@ -197,19 +197,21 @@ function summaryOf(
 }
 
 /**
- * Detects a stream that missed deliveries while its promise of convergence could not be checked.
- * The command prints those deliveries as a measurement, but a passing test would hide them.
+ * Detects a run without a winner that missed words while its promise of convergence could not be
+ * checked. The command prints that as a measurement, but a passing test would hide it.
  */
-function whyStreamIsInconclusive(
-  { protocol, heal }: RobotScenario,
-  tally: Tally,
-): string | undefined {
+function whyPromiseIsUnchecked(base: RobotScenario, tally: Tally): string | undefined {
+  if (!base.protocol.promisesConvergence || hasWinner(base)) return undefined;
   const { deliveries, uploads } = tally.totals;
-  if (!protocol.promisesConvergence || !deliveries || deliveries.count === deliveries.expected)
-    return undefined;
-  const problem = `only ${formatThousands(deliveries.count)} of ${formatThousands(deliveries.expected)} deliveries happened, and convergence cannot be checked`;
-  if (heal === false)
-    return `${problem} while the faults last; end them with faultMs, after the last word is published`;
+  const { count = 0, expected = 0 } = deliveries ?? {};
+  const missed = deliveries ? expected - count : tally.unconverged - tally.runsDisconnected;
+  if (missed === 0) return undefined;
+  const words = deliveries
+    ? `only ${formatThousands(count)} of ${formatThousands(expected)} deliveries happened`
+    : `a robot lacked words in ${pluralize(missed, "run")}`;
+  const problem = `${words}, and convergence cannot be checked`;
+  if (base.heal === false)
+    return `${problem} while the faults last; end them with faultMs${deliveries ? ", after the last word is published" : ""}`;
   if (describeCongestion(uploads))
     return `${problem} while the bandwidth is exceeded; send less, or increase mbitPerSec`;
   return undefined;

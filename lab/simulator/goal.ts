@@ -202,7 +202,8 @@ export class ConvergenceWait {
     const { nowUs, neverHeals, isHealed, hasPendingCrashes, activity } = this.#world;
     this.#isOver = true;
     this.#isSettled = isHealed;
-    if (!scenario.protocol.promisesConvergence || !steps.isChecked || neverHeals) return;
+    if (!scenario.protocol.promisesConvergence || !steps.isChecked) return;
+    if (neverHeals) return this.#checkDieOut();
     if (isHealed && !hasPendingCrashes) {
       if (population.haveSurvivorsConverged()) return;
       // An exceeded bandwidth delays and drops messages like a fault that never ends.
@@ -228,6 +229,20 @@ export class ConvergenceWait {
     if (this.#isSettled || steps.failed)
       steps.finish((robot) => this.#world.processes.isAlive(robot));
     return steps.failed && ending.kind !== "failed" ? VIOLATED : ending;
+  }
+
+  /** Faults that never end excuse slow gossip, but words that exist from the start must not die out. */
+  #checkDieOut(): void {
+    const { scenario, population, steps } = this.#options;
+    const { uploads, hasEndlessOutages } = this.#world;
+    if (scenario.stream || describeCongestion(uploads)) return;
+    if (
+      population.haveSurvivorsConverged() ||
+      population.haveComponentsConverged(hasEndlessOutages)
+    )
+      return;
+    this.#isSettled = hasGossipStopped(this.#world, this.#options);
+    if (this.#isSettled) steps.diedOut(false);
   }
 
   #deadlineUs(): number {

@@ -310,14 +310,11 @@ export function describeReading(
 /**
  * Says why the robots never all had the secret.
  *
- * @param ending The kind of a real run's ending, or `measured` for any observed run. It decides the
- *   option that lengthens the run.
+ * @param ending The kind of a real run's ending, which decides the option that lengthens the run.
  */
 export function describeNonconvergence({ residue }: GossipMeasurements, ending?: string): string {
   if (residue === 0) return "not all at once, as some robots lost the secret in a crash";
   if (ending === "won") return "the first win ended the run early; --wait-for-all keeps it going";
-  if (ending === "measured")
-    return "not before the last round; the parameter rounds limits the run";
   return `not before the run ended${ending === "timed-out" ? "; --timeout gives it more time" : ""}`;
 }
 

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
 import type { SecretMessage } from "../../../lab/invariants/checker.ts";
+import { checkProtocol } from "../../../lab/mod.ts";
 import { ROBOT_SHRINKER } from "../../../lab/replay/shrinker.ts";
 import { simulate, type SimulateOptions } from "../../../lab/simulator/simulate.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
@@ -252,6 +253,45 @@ describe("an observer of words that exist at time zero", () => {
   test.for(["{}", "{ done: round > 2 }"])("leaves a promise checked if it returns %s", (result) => {
     expect(violationsOf(result)).toMatchObject([{ checker: "convergence" }]);
   });
+
+  test.for([{ crash: 0.2 }, { loss: 0.2 }])("does not excuse a die-out under %j", (faults) => {
+    const protocol = `${observing("rumor", "{}", "promisesConvergence: true,")}:k=1`;
+    const { violations } = run(protocol, { robots: 100, ...faults }).outcome;
+    expect(violations).toMatchObject([{ what: expect.stringContaining("gossip died out") }]);
+  });
+
+  test("does not pass as convergent while faults last", async () => {
+    const protocol = pushing("robot.known.slice(0, 1)");
+    await expect(checkProtocol({ protocol, loss: 0.2, seeds: 2, jobs: 1 })).rejects.toThrow(
+      "inconclusive: a robot lacked words in 2 runs",
+    );
+    const options = `--protocol ${protocol} --words 4 --loss 0.2 --jobs 1`;
+    const { stdout } = await hearsayInProcess(["sim", ...options.split(" ")]);
+    expect(stdout).toContain("convergence is not checked while the faults last");
+  });
+
+  test("is marked in an experiment if it breaks its promise, and has no deadline there", async () => {
+    const protocol = `${observing("rumor", "{}", "promisesConvergence: true,")}:k=1`;
+    const options = `--protocol ${protocol} --robots 100 --seeds 1 --jobs 1`;
+    expect((await experiment(options)).rows[0]!["note"]).toContain("broke its promise");
+    const args = ["experiment", ...options.split(" "), "--deadline=1s"];
+    const { code, stderr } = await hearsayInProcess(args, { cwd: tempDirectory() });
+    expect([code, stderr]).toEqual([2, expect.stringContaining("cannot use --deadline")]);
+  });
+
+  test.for([
+    [2, true],
+    [50, false],
+  ] as const)(
+    "has a report of %d rounds that says if its replay goes on",
+    async ([rounds, goesOn]) => {
+      const cwd = tempDirectory();
+      const options = `--protocol ${pushing("robot.known")}:rounds=${rounds} --robots 50 --jobs 1`;
+      await hearsayInProcess(["sim", ...options.split(" "), "--report=r.html"], { cwd });
+      const page = readFileSync(join(cwd, "r.html"), "utf8");
+      expect(page.includes("The measurements end at")).toBe(goesOn);
+    },
+  );
 
   test("does not hide from a swarm that a protocol spreads only one word", async () => {
     const protocol = pushing("robot.known.slice(0, 1)");
