@@ -29,8 +29,8 @@ export class StreamPublisher implements Part {
   readonly #sources = new Map<RobotId, Source>();
   /** The times since time zero at which a robot has a word due, the next one last. */
   #schedule: { readonly atMs: number; readonly id: RobotId }[] = [];
-  /** The time since time zero at which this process began to follow the schedule. */
-  #startMs = 0;
+  /** The time since time zero at which this process began to follow the schedule, once it has. */
+  #startMs: number | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(context: GroupContext, members: GroupMembers, stream: WordStream) {
@@ -57,7 +57,8 @@ export class StreamPublisher implements Part {
 
   /** Publishes the words that became due while the robot was down. */
   onGossipStarted({ id }: RobotInstance): void {
-    this.#publishDue(id, this.#elapsedMs());
+    // The first words wait for `start`, so that an observer's round 0 precedes them.
+    if (this.#startMs !== undefined) this.#publishDue(id, this.#elapsedMs());
   }
 
   /** Stops the robots at the end of the stream, however late they hear that the run has ended. */
@@ -96,7 +97,7 @@ export class StreamPublisher implements Part {
       }
       this.#schedule.pop();
       // A word that became due while the process was down has not waited for the machine.
-      this.#context.reporter.waits.publications.add(elapsedMs - Math.max(atMs, this.#startMs));
+      this.#context.reporter.waits.publications.add(elapsedMs - Math.max(atMs, this.#startMs!));
       this.#publishDue(id, elapsedMs);
     }
   }
