@@ -17,6 +17,8 @@ export interface CurveExcuses {
   readonly mayLackRows: boolean;
   /** Whether any robot process has ended early, or was absent at time zero. */
   readonly hasLostRobot: boolean;
+  /** Whether Redis may have lost the robots' last events, after the last round was observed. */
+  readonly mayLackEvents: boolean;
 }
 
 export function intervalMsOf({ settings }: JobScenario): number {
@@ -99,6 +101,8 @@ export function checkWords(
   if (totals === undefined) return false;
   assert.equal(totals.timeMs, last.timeMs, "the words are measured until another time");
   if (excuses.hasLostRobot || excuses.hasLostHost || last.missingReports > 0) return false;
+  // Lost events excuse only figures that are marked as inexact.
+  if (excuses.mayLackEvents && deliveriesNote) return false;
   const counted = deliveries
     ? deliveries.count
     : Math.round(measurements!.delivered! * OBSERVED_WORDS * observation!.survivors);
