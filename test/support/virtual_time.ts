@@ -6,11 +6,14 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { onTestFinished, vi } from "vitest";
 
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { primaryOf, type RedisClient } from "../../robots/redis/client.ts";
 
 /** Stops the timers and the monotonic clock until the current test finishes. */
 export function useVirtualTime(): void {
   vi.useFakeTimers({
+    // The default is the wall clock, rounded down. That could put a recent time zero in the future.
+    now: Math.ceil(monotonicNowMs()),
     toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "performance"],
   });
   onTestFinished(() => void vi.useRealTimers());
