@@ -10,8 +10,18 @@ import { join, sep } from "node:path";
 import { build } from "rolldown";
 import { ROOT } from "./entries.ts";
 
-/** The parts of BullMQ that hearsay imports. The rest would add about 100 kB to the package. */
-const ENTRY_CODE = 'export { Queue, UnrecoverableError, WaitingError, Worker } from "bullmq";';
+/** The code of the modules that are not read from files, by import specifier. */
+const VIRTUAL_MODULES = new Map([
+  // The parts of BullMQ that hearsay imports. The rest would add about 100 kB to the package.
+  ["entry", 'export { Queue, UnrecoverableError, WaitingError, Worker } from "bullmq";'],
+  // hearsay schedules jobs only by interval. The parser and its date library would add 200 kB.
+  [
+    "cron-parser",
+    `export const CronExpressionParser = {
+      parse() { throw new Error("cannot use a cron pattern: the package omits cron-parser"); },
+    };`,
+  ],
+]);
 
 /** Writes the bundle and its licenses to `dist`, and makes the modules there import it. */
 export async function bundleBullmq(dist: string): Promise<void> {
@@ -21,9 +31,9 @@ export async function bundleBullmq(dist: string): Promise<void> {
     input: { mod: "entry" },
     plugins: [
       {
-        name: "entry",
-        resolveId: (id) => (id === "entry" ? id : null),
-        load: (id) => (id === "entry" ? ENTRY_CODE : null),
+        name: "virtual",
+        resolveId: (id) => (VIRTUAL_MODULES.has(id) ? id : null),
+        load: (id) => VIRTUAL_MODULES.get(id),
       },
     ],
     platform: "node",
