@@ -86,7 +86,10 @@ async function showHelp(command: Command, [name, ...rest]: readonly string[]): P
       return;
     }
   }
-  const names = command.commands.map((each) => each.name());
+  const names = command
+    .createHelp()
+    .visibleCommands(command)
+    .map((each) => each.name());
   const expected = names.length === 0 ? "" : `; expected one of ${names.join(", ")}`;
   const kind = command.parent === null ? "command" : `${command.name()} subcommand`;
   throw new UserError(`unknown ${kind} "${name}"${expected}`, 2);

@@ -83,7 +83,7 @@ describe.each(commands)("%s", (path, command) => {
 
   test("lists each subcommand on one line, and groups a long list of options", () => {
     const help = command.helpInformation();
-    for (const subcommand of command.commands) {
+    for (const subcommand of command.createHelp().visibleCommands(command)) {
       expect(subcommand.summary(), subcommand.name()).toMatch(/^[A-Z].*[^.]$/);
       expect(help).toContain(`  ${subcommand.summary()}\n`);
     }
@@ -115,6 +115,13 @@ test.each(["run", "sim", "experiment"])(
 test("hearsay --help groups the commands and says where to start", async () => {
   expect(program.commands.filter((command) => !command.helpGroup())).toEqual([]);
   expect(await helpOf([])).toMatch(/Start here\.[^]*--control[^]*playground/);
+});
+
+test("the lists of commands omit only the aliases robot and serve", async () => {
+  const help = await helpOf([]);
+  const names = program.commands.map((command) => command.name());
+  expect(names.filter((name) => !help.includes(`\n  ${name}  `))).toEqual(["robot", "serve"]);
+  expect((await hearsayInProcess(["help", "nonsense"])).stderr).not.toMatch(/robot|serve/);
 });
 
 test.each(["nonsense", "run nonsense", "chat nonsense", "node ./echo.ts"])(

@@ -9,7 +9,7 @@ import { hearsayInProcess } from "./in_process.ts";
 import { createProgram } from "../../cli/main.ts";
 
 const COMMANDS =
-  "run sim experiment worker test check mesh scores chat watch serve glomers node host robot status inspect faults kill stop export clean";
+  "run playground sim experiment worker test check mesh scores chat watch serve glomers node host robot status inspect faults kill stop export clean";
 
 const history = (...events: (readonly [type: string, f: string, value: number | null])[]): string =>
   events.map(([type, f, value]) => JSON.stringify({ process: 0, type, f, value })).join("\n");

@@ -13,7 +13,11 @@ const ROOT = join(import.meta.dirname, "../..");
 test("the robots and the lab work without the other systems and the development dependencies", async () => {
   const cwd = lightClone();
   // Without this option, packages would resolve their imports in the real node_modules.
-  const env = { PATH: process.env["PATH"], NODE_OPTIONS: "--preserve-symlinks" };
+  const env = {
+    PATH: process.env["PATH"],
+    NODE_OPTIONS: "--preserve-symlinks",
+    SSH_CONNECTION: "test",
+  };
   const run = async (...args: string[]): Promise<string> =>
     (await promisify(execFile)(process.execPath, ["bin/hearsay.mjs", ...args], { cwd, env }))
       .stdout;
@@ -24,6 +28,10 @@ test("the robots and the lab work without the other systems and the development 
   await run("sim", "--report", "sim.html");
   await run("experiment", "--loss", "0,0.2", "--seeds", "2", "--jobs", "1", "--out", "loss.csv");
   expect(readFileSync(join(cwd, "loss.html"), "utf8")).toContain("<script");
+
+  // In an SSH session, the command prints the path and exits.
+  const page = /\S+playground\.html/.exec(await run("playground"))![0];
+  expect(readFileSync(page, "utf8")).toContain('id="simulator"');
 
   const silent = "export default { promisesConvergence: true, start: () => ({ onMessage() {} }) };";
   writeFileSync(join(cwd, "silent.mjs"), silent);
@@ -60,6 +68,7 @@ function lightClone(): string {
   const kept = "bin cli coordinator lab lib proto redis_server robots ui package.json";
   for (const path of kept.split(" "))
     cpSync(join(ROOT, path), join(clone, path), { recursive: true });
+  mkdirSync(join(clone, "docs"));
   const { packages } = JSON.parse(readFileSync(join(ROOT, "package-lock.json"), "utf8")) as {
     packages: Record<string, { dev?: boolean }>;
   };
