@@ -46,8 +46,11 @@ function serve({ config, source, plan }: ObserverSettings): void {
     }
     try {
       const row = callWithTimeout(() => runner.observe(reports, missingReports), timeoutMs);
-      const { names, notes } = runner.observation;
-      reply({ update: { row, names, notes, violation: runner.violation }, end: endOf(runner) });
+      const { names, answer, notes } = runner.observation;
+      reply({
+        update: { row, names, answer, notes, violation: runner.violation },
+        end: endOf(runner),
+      });
     } catch (error) {
       const hangs = (error as NodeJS.ErrnoException).code === "ERR_SCRIPT_EXECUTION_TIMEOUT";
       if (!hangs && !(error instanceof ProtocolError)) throw error;

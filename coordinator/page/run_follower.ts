@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { describeObservedAnswer } from "../../lib/gossip/answer.ts";
 import { resolve } from "node:path";
 import { capitalize, pluralize } from "../../lib/format.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
@@ -208,6 +209,9 @@ export class RunFollower {
 
 function describeEnd(end: RunEnd, tally: RunTally): string {
   const ending = endingOf(end, tally);
+  const { latest, curve = [] } = tally.observer ?? {};
+  if (latest?.answer !== undefined && ending.kind !== "failed")
+    return describeObservedAnswer(ending, { answer: latest.answer, curve });
   switch (ending.kind) {
     case "won":
       return `${ending.winner} won`;

@@ -37,10 +37,18 @@ export class ObserverTally {
 
   /** Returns the result so far. Its costs end with the latest observed round. */
   result(startedAtMs: number, gossipMs: number): RunObservation {
-    const { row, names = [], notes = [] } = this.latest ?? {};
+    const { row, names = [], answer, notes = [] } = this.latest ?? {};
     const { timeMs = 0, values = {} } = row ?? {};
     const run = { startedAtMs, endedAtMs: startedAtMs + timeMs, gossipMs };
     const totals = this.#timeline.measure(run)?.end ?? null;
-    return { names, values, curve: this.curve, notes, survivors: this.#crashes.survivors, totals };
+    return {
+      names,
+      values,
+      curve: this.curve,
+      answer,
+      notes,
+      survivors: this.#crashes.survivors,
+      totals,
+    };
   }
 }

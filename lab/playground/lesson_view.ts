@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { describeAnswer } from "../../lib/gossip/answer.ts";
 import { capitalize, pluralize } from "../../lib/format.ts";
 import { describeDeliveries, describeNoWordSent } from "../../lib/gossip/deliveries.ts";
 import { describeDeclaredSizes, type GossipResult } from "../../lib/gossip/result.ts";
@@ -120,10 +121,10 @@ function isPreset(settings: Settings): boolean {
 function resultElement({ name, run, outcome }: PlayedRun): HTMLElement {
   const { rounds, virtualMs, result, violations } = outcome;
   if (violations[0]) return element("span", `Violation: ${violations[0].what}.`, "failed");
-  if ((result?.observation ?? result?.deliveries) && "reason" in result.ending) {
-    const { kind, reason } = result.ending;
-    const text = name === "" ? capitalize(reason) : `${name}: ${reason}`;
-    return element("span", `${text}.`, kind === "measured" ? "" : "failed");
+  if (result?.observation ?? result?.deliveries) {
+    const answer = describeAnswer(result, run.robots.count);
+    const text = name === "" ? answer : `${name}: ${answer}`;
+    return element("span", `${text}.`, result.ending.kind === "measured" ? "" : "failed");
   }
   // Convergence describes a run with any of these endings. A new one may need its own sentence.
   result?.ending.kind satisfies

@@ -349,7 +349,8 @@ export function formatDelivered({
   return `${isCutOff && delivered < 1 ? "at least " : ""}${percentage}%`;
 }
 
-function formatLatency(latencyMs: number): string {
+/** Formats a latency, with a fraction if it is below 10 ms. */
+export function formatLatency(latencyMs: number): string {
   return latencyMs < 10 ? `${Number(latencyMs.toPrecision(2))} ms` : formatDuration(latencyMs);
 }
 

@@ -28,6 +28,8 @@ export interface RunObservation {
   /** The values of the last round. */
   readonly values: ObservedValues;
   readonly curve: readonly ObservedRound[];
+  /** The observer's `answer` in the last round, if it gave one. */
+  readonly answer?: string | undefined;
   /** Remarks for the user, such as the observer's last `note`. */
   readonly notes: readonly string[];
   /** Number of robots that do not crash for good. */

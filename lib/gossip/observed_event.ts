@@ -7,8 +7,8 @@ import type { HearsayEvent } from "../events.ts";
 import { formatThousands, pluralize } from "../format.ts";
 import { formatObserved, type ObservedRound, type RunObservation } from "./observation.ts";
 
-/** A row of a curve, with the names and notes as of that round. */
-export interface ObservedUpdate extends Pick<RunObservation, "names" | "notes"> {
+/** A row of a curve, with the names, the answer and the notes as of that round. */
+export interface ObservedUpdate extends Pick<RunObservation, "names" | "answer" | "notes"> {
   readonly row: ObservedRound;
   /** The violation that the observer has declared in this round, in its own words. */
   readonly violation?: string | undefined;

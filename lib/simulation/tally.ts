@@ -84,7 +84,7 @@ export interface SweepTotals extends GossipTotals {
   readonly endings: ResultSums["endings"];
   readonly measurements?: MeanMeasurements;
   readonly deliveries?: MeanDeliveries;
-  /** The means of observed runs. The curve is empty unless there is exactly one run. */
+  /** The means of observed runs. Only a single run has a curve and an answer. */
   readonly observation?: RunObservation & { readonly ranges: Record<string, ObservedRange> };
 }
 
@@ -121,8 +121,8 @@ export class TallyData {
   protocolError: SeedFailure | undefined;
   resultSums: ResultSums = { endings: {}, messages: { sent: 0 }, payloadMessages: 0 };
   lastEnding: RunEnding | undefined;
-  /** The names and notes of all observed runs, and the curve if there is only one. */
-  observed: Pick<RunObservation, "names" | "notes" | "curve"> | undefined;
+  /** The names and notes of all observed runs, and the curve and the answer if there is only one. */
+  observed: Pick<RunObservation, "names" | "notes" | "curve" | "answer"> | undefined;
   readonly observedSums: ObservedSums = new Map();
   lastTraceHash = "";
   readonly hashSum: [high: number, low: number] = [0, 0];
@@ -284,6 +284,7 @@ export class Tally extends TallyData {
       names: union("names", OBSERVED_NAMES_MAX),
       notes: union("notes", OBSERVED_NOTES_MAX),
       curve: this.runs === 1 ? other.curve : [],
+      answer: this.runs === 1 ? other.answer : undefined,
     };
     addObservedSums(this.observedSums, sums);
   }

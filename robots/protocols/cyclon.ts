@@ -17,8 +17,8 @@ import type { Protocol } from "./types.ts";
 type Entry = [peer: number, age: number];
 type Views = ReadonlyMap<number, number[]>;
 
-/** The number of entries in a view, and in one exchange. */
-export type CyclonParameters = { size: number; swap: number };
+/** The number of entries in a view and in one exchange, and the length of the run. */
+export type CyclonParameters = { size: number; swap: number; rounds?: number };
 
 /** The data of a message: the entries that the sender offers. */
 export type CyclonData = Entry[];
@@ -107,11 +107,11 @@ const cyclon: Protocol<CyclonParameters, CyclonData, CyclonReport> = {
       report: () => ({ view: [...view.keys()], ...counts }),
     };
   },
-  observe(robotCount, { size }) {
+  observe(robotCount, { size, rounds }) {
     const sizeNote =
       robotCount <= size + 1 &&
       `a view of ${size} has room for every peer, so nothing is sampled; try --robots ${25 * size} --topology ring`;
-    return (reports) => {
+    return (reports, round) => {
       const views = new Map([...reports].map(([id, { view }]) => [id, view]));
       // Maps each living robot to those that have it in their view.
       const knownBy = new Map([...views.keys()].map((id): [number, number[]] => [id, []]));
@@ -129,11 +129,35 @@ const cyclon: Protocol<CyclonParameters, CyclonData, CyclonReport> = {
         in_degree: degree,
         in_degree_sd: Math.sqrt(mean(degrees.map((each) => (each - degree) ** 2))),
         dead_links: deadLinks,
+        answer: round === rounds && describeOverlay(views, knownBy, robotCount, deadLinks),
         note: sizeNote || describeOverlaps([...reports.values()]),
       };
     };
   },
 };
+
+/** Says whether the links connect the living robots, if they are followed in either direction. */
+function describeOverlay(views: Views, knownBy: Views, robotCount: number, deadLinks: number) {
+  const unreached = new Set(views.keys());
+  let parts = 0;
+  for (const first of unreached) {
+    parts += 1;
+    const queue = [first];
+    for (const id of queue) {
+      for (const peer of [...views.get(id)!, ...knownBy.get(id)!])
+        if (unreached.delete(peer)) queue.push(peer);
+    }
+  }
+  const who = count(views.size, views.size < robotCount ? "survivor" : "robot");
+  if (parts > 1) return `The overlay of ${who} is split into ${count(parts, "part")}`;
+  const links = Number(mean([...knownBy.values()].map((list) => list.length)).toFixed(1));
+  const dead = deadLinks > 0 ? `, but still has ${count(deadLinks, "link")} to dead robots` : "";
+  return `The overlay connects ${views.size > 1 ? "all " : ""}${who}${dead || `, with ${count(links, "link")} each on average`}`;
+}
+
+function count(number: number, noun: string): string {
+  return `${number.toLocaleString("en-US")} ${noun}${number === 1 ? "" : "s"}`;
+}
 
 function describeOverlaps(reports: CyclonReport[]): string | false {
   const overlaps = mean(reports.map((report) => report.overlaps));

@@ -55,7 +55,7 @@ const VALUE_NAME = /^[a-z]\w{0,31}$/i;
 /** Each name gets a column and a chart, and a name that contains a counter would never stop adding them. */
 const NAMES_MAX = 32;
 
-/** A violation or a note is cut to this length, which is a few lines in a terminal. */
+/** An answer, a violation or a note is cut to this length, which is a few lines in a terminal. */
 const TEXT_CHARACTERS_MAX = 300;
 
 export interface ObserverRunnerOptions {
@@ -86,6 +86,7 @@ export class ObserverRunner {
   #observer: ProtocolObserver | undefined;
   #nextRound: number | undefined = 0;
   #ending: RunEnding | undefined;
+  #answer: string | undefined;
   #violation: string | undefined;
   #note: string | undefined;
   /** Whether the observer has ever returned `done: false`, and so waits for something. */
@@ -119,7 +120,13 @@ export class ObserverRunner {
     if (this.#awaited !== undefined)
       notes.push(`the observer was done before ${this.#awaited}, so the run went on`);
     const values = this.#curve.at(-1)?.values ?? {};
-    return { names: [...this.#names.keys()], values, curve: this.#curve, notes };
+    return {
+      names: [...this.#names.keys()],
+      values,
+      curve: this.#curve,
+      answer: this.#answer,
+      notes,
+    };
   }
 
   /**
@@ -135,9 +142,10 @@ export class ObserverRunner {
     const round = this.#nextRound!;
     const row = { round, timeMs: observedAtMs(run, round), robotsUp: reports.size, missingReports };
     try {
-      const { done, violation, note, ...numbers } = this.#call(reports, round, row.timeMs);
+      const { done, answer, violation, note, ...numbers } = this.#call(reports, round, row.timeMs);
       if (done !== undefined && typeof done !== "boolean")
         throw new Error(`done must be true or false, got ${quote(done)}`);
+      this.#answer = textOf("answer", answer);
       this.#violation = textOf("violation", violation);
       this.#note = textOf("note", note);
       this.#hasGoal ||= done === false;

@@ -13,6 +13,9 @@ import type { Protocol } from "./types.ts";
 /** A robot that receives nothing stops halving here, before its weight is rounded to zero. */
 const WEIGHT_MIN = 1e-300;
 
+/** Up to this relative error, the answer says that the robots agree on the true mean. */
+const ERROR_MAX = 1e-5;
+
 /** The spread of the estimates at which the run ends, and its greatest length. */
 export type PushSumParameters = { epsilon: number; rounds: number };
 
@@ -47,12 +50,12 @@ const pushSum: Protocol<PushSumParameters, PushSumData, number> = {
       report: () => sum / weight,
     };
   },
-  observe(_robotCount, { epsilon }) {
+  observe(robotCount, { epsilon, rounds }) {
     // A robot that never starts adds nothing to the totals, so it is not part of the true mean.
     const started = new Set<number>();
     let total = 0;
     let totalMagnitude = 0;
-    return (estimates) => {
+    return (estimates, round) => {
       let lowest = Infinity;
       let highest = -Infinity;
       for (const [id, estimate] of estimates) {
@@ -70,9 +73,27 @@ const pushSum: Protocol<PushSumParameters, PushSumData, number> = {
       // These say how wrong the worst robot is, and how far two disagree.
       const error = Math.max(highest - mean, mean - lowest) / scale;
       const spread = (highest - lowest) / scale;
-      return { error, spread, done: spread < epsilon };
+      const done = spread < epsilon;
+      if (!done && round < rounds) return { error, spread, done };
+      const noun = estimates.size < robotCount ? "survivor" : "robot";
+      const who = count(estimates.size, noun);
+      const after = `after ${count(round, "round")}`;
+      // These digits are enough to tell a wrong estimate from the mean.
+      const digits = Math.min(15, Math.max(4, 2 - Math.floor(Math.log10(error))));
+      const [low, high] = [lowest, highest].map((value) => Number(value.toPrecision(digits)));
+      const truth = Number(mean.toPrecision(Math.max(digits, 7)));
+      const all = estimates.size > 1 ? `All ${who} agree` : `The only ${noun} settles`;
+      let answer = `${who} estimate ${low} to ${high} ${after}; the true mean is ${truth}`;
+      if (done && error < ERROR_MAX) answer = `${all} on ${Number(mean.toPrecision(7))} ${after}`;
+      else if (done && spread < error / 10)
+        answer = `${all} on ${low} ${after}, but the true mean is ${truth}`;
+      return { error, spread, done, answer };
     };
   },
 };
+
+function count(number: number, noun: string): string {
+  return `${number.toLocaleString("en-US")} ${noun}${number === 1 ? "" : "s"}`;
+}
 
 export default pushSum;

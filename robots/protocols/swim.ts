@@ -195,7 +195,7 @@ const swim: Protocol<SwimParameters, SwimData, SwimReport> = {
     const intervalMsMax = Math.min(spreadMs, timeoutMs, probeMs - timeoutMs);
     return (reports, round, timeMs) => {
       const intervalMs = round === 0 ? 0 : timeMs / round;
-      const { outageMsMax, ...detection } = measureDetection(reports, timeMs);
+      const { outages, outageMsMax, ...detection } = measureDetection(reports, timeMs);
       const mistakes = measureMistakes(reports, timeMs, intervalMs);
       const notes = [];
       // Only the last round may say `false`, because a robot that is down could still restart.
@@ -224,7 +224,11 @@ const swim: Protocol<SwimParameters, SwimData, SwimReport> = {
           `with observeEvery, times can be off by ${(observeEvery * intervalMs) / 1000} s`,
         );
       }
-      return { ...detection, ...mistakes, done, note: notes.join("; ") };
+      const answer =
+        (done || round === rounds) &&
+        describeVerdicts(reports, outages, timeMs) +
+          describeMistakes(reports, mistakes.false_verdicts);
+      return { ...detection, ...mistakes, done, answer, note: notes.join("; ") };
     };
   },
 };
@@ -375,9 +379,54 @@ function hasRestarts(reports: ReadonlyMap<number, SwimReport>): boolean {
   return [...reports.values()].some(({ startedMs }) => startedMs > 0);
 }
 
+/** The time at which a robot went down, and the seconds that the others took to notice. */
+interface Outage {
+  sinceMs: number;
+  suspicionS?: number;
+  verdictS?: number;
+}
+
+/** Says how many of the running robots have declared all others dead, and how soon. */
+function describeVerdicts(
+  reports: ReadonlyMap<number, SwimReport>,
+  outages: ReadonlyMap<number, Outage>,
+  timeMs: number,
+): string {
+  if (outages.size === 0) return `No robot is down after ${timeMs / 1000} s`;
+  const down = [...outages.keys()];
+  const whom = down.length === 1 ? `r${down[0]}` : `the ${count(down.length, "crashed robot")}`;
+  const survivors = count(reports.size, "survivor");
+  const aware = [...reports.values()].filter(
+    ({ dead }) => dead.filter((id) => outages.has(id)).length === down.length,
+  );
+  if (aware.length < reports.size)
+    return `${aware.length.toLocaleString("en-US")} of ${survivors} had declared ${whom} dead when the run ended at ${timeMs / 1000} s`;
+  let slowestS = 0;
+  for (const { verdictS } of outages.values()) slowestS = Math.max(slowestS, verdictS!);
+  const time = [...outages.values()].some(({ sinceMs }) => sinceMs > 0)
+    ? `within ${slowestS} s of ${down.length === 1 ? "its" : "each"} crash`
+    : `after ${slowestS} s`;
+  return `${reports.size > 1 ? "All " : ""}${survivors} declared ${whom} dead ${time}`;
+}
+
+/** Returns a clause about verdicts against robots that are up, or nothing if there are none. */
+function describeMistakes(reports: ReadonlyMap<number, SwimReport>, falseVerdicts: number): string {
+  if (falseVerdicts > 0) return `, but false verdicts hit ${count(falseVerdicts, "healthy robot")}`;
+  const accused = new Set<number>();
+  for (const { dead } of reports.values())
+    for (const id of dead) if (reports.has(id)) accused.add(id);
+  return accused.size > 0
+    ? `, but some still take ${count(accused.size, "running robot")} for dead`
+    : "";
+}
+
+function count(number: number, noun: string): string {
+  return `${number.toLocaleString("en-US")} ${noun}${number === 1 ? "" : "s"}`;
+}
+
 /** Measures how fast the robots that are down were detected. They are the ones without a report. */
 function observeDetection(robotCount: number) {
-  const outages = new Map<number, { sinceMs: number; suspicionS?: number; verdictS?: number }>();
+  const outages = new Map<number, Outage>();
   return (reports: ReadonlyMap<number, SwimReport>, timeMs: number) => {
     for (let id = 1; id <= robotCount; id++) {
       if (reports.has(id)) outages.delete(id);
@@ -397,6 +446,7 @@ function observeDetection(robotCount: number) {
       if (verdicts.get(id) === reports.size) outage.verdictS ??= elapsedS;
     }
     return {
+      outages,
       outageMsMax,
       detected: mean([...outages.keys()].map((id) => (verdicts.get(id) ?? 0) / reports.size)),
       suspicion_s: mean([...outages.values()].map(({ suspicionS }) => suspicionS)),

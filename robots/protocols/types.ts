@@ -77,6 +77,11 @@ export interface ObserverResult {
    * missing. If it is still `false` in the last round, the run has timed out.
    */
   readonly done?: boolean | undefined;
+  /**
+   * The result so far, in one sentence without a period, such as `All 30 robots agree on 15.5`. That of
+   * the last round starts the summary and is the title of the report. Texts are cut at 300 characters.
+   */
+  readonly answer?: string | false | undefined;
   /** A broken rule, in one sentence. It fails the run, which the simulator then shrinks. */
   readonly violation?: string | false | undefined;
   /** A remark that is shown with the results if this round is the last. */

@@ -203,7 +203,9 @@ test("a real run prints, saves and exports its curve, and its report has a worki
   const { code, stdout, stderr } = await hearsay(["run", ...onSharedRedis(run, dir), ...flags]);
   expect({ code, stdout }).toEqual({
     code: 0,
-    stdout: expect.stringMatching(/observed for 5 rounds\n +observed +round 5 .*\n +clustering /),
+    stdout: expect.stringMatching(
+      /The overlay connects all 3 robots.*\n +observed +round 5 .*\n +clustering /,
+    ),
   });
   expect(stdout + stderr).not.toMatch(SECRET_TERMS);
   const read = (name: string): string => readFileSync(join(dir, run, name), "utf8");
@@ -229,16 +231,10 @@ test("shortens the simulation of a run that could outlast virtual time", async (
 });
 
 test.each([
-  ["a small run", "", 3, "Observed for 2 rounds, with no violations", 1],
-  ["a large run", "", 2001, "Observed for 2 rounds, with no violations", 0],
-  [
-    "a run with large messages",
-    ":bytes=60000:rounds=30",
-    30,
-    "Observed for 30 rounds, with no violations",
-    0,
-  ],
-  ["a violation", ":fails=true", 3, "An invariant was violated", 1],
+  ["a small run", "", 3, "Observed for 2 rounds", 1],
+  ["a large run", "", 2001, "Observed for 2 rounds", 0],
+  ["a run with large messages", ":bytes=60000:rounds=30", 30, "Observed for 30 rounds", 0],
+  ["a violation", ":fails=true", 3, "The run failed: two leaders", 1],
 ])(
   "the report of a simulation draws the curve of %s",
   async (_, parameters, robots, verdict, players) => {

@@ -567,7 +567,7 @@ describe("playground editor", () => {
     await expectText(page, ".cm-content", "for (;;);");
     page.on("dialog", (dialog) => void dialog.accept());
     await page.click("#restore");
-    await expectText(page, "#result", "The observer was done");
+    await expectText(page, "#result", "robots agree on");
     await page.reload();
     await expectText(page, "#notice", "never carries code, so this is the built-in source");
     expect(errors).toEqual([]);

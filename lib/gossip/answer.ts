@@ -1,0 +1,94 @@
+/**
+ * The sentence with which summaries start and reports are titled, for real and simulated robots.
+ *
+ * @module
+ */
+import { capitalize, formatThousands, pluralize } from "../format.ts";
+import { type DeliveryMeasurements, formatDelivered, formatLatency } from "./deliveries.ts";
+import { describeReading, type GossipMeasurements } from "./measurements.ts";
+import type { RunObservation } from "./observation.ts";
+import type { GossipResult, RunEnding } from "./result.ts";
+
+/** The parts of a result from which the answer is made. */
+export interface AnsweredRun extends Pick<
+  GossipResult,
+  "ending" | "measurements" | "deliveries" | "diedOut"
+> {
+  readonly observation?: Pick<RunObservation, "answer" | "curve"> | undefined;
+}
+
+/**
+ * Says what a run has found, in the observer's words if it has any. A run that did not reach its
+ * planned end says so first. The caller must deal with violations that did not end the run.
+ *
+ * @param robots Number of robots, including those that crash for good.
+ */
+export function describeAnswer(run: AnsweredRun, robots: number): string {
+  const { ending, observation, measurements, deliveries, diedOut } = run;
+  if (observation?.answer !== undefined || (observation && deliveries === undefined))
+    return describeObservedAnswer(ending, observation);
+  if (ending.kind === "failed") return `The run failed: ${ending.reason}`;
+  if (deliveries !== undefined)
+    return qualify(ending, deliveries ? describeStreamAnswer(deliveries, robots) : NO_DELIVERIES);
+  if (!measurements)
+    return ending.kind === "won"
+      ? `${ending.winner} reconstructed the secret`
+      : capitalize(ending.reason);
+  const winner = ending.kind === "won" ? `; ${ending.winner} won` : "";
+  return qualify(ending, describeSpread(measurements, diedOut, robots) + winner);
+}
+
+/** Like {@linkcode describeAnswer}, for a run of which only the observer's part is known. */
+export function describeObservedAnswer(
+  ending: RunEnding,
+  { answer, curve }: NonNullable<AnsweredRun["observation"]>,
+): string {
+  if (ending.kind === "failed") return `The run failed: ${ending.reason}`;
+  if (answer === undefined) return "reason" in ending ? capitalize(ending.reason) : "";
+  const missing = curve.at(-1)?.missingReports ?? 0;
+  return qualify(
+    ending,
+    answer + (missing > 0 ? ` (${pluralize(missing, "report")} missing)` : ""),
+  );
+}
+
+/** Says how much of a stream has arrived, and how fast. */
+export function describeStreamAnswer(
+  deliveries: Pick<DeliveryMeasurements, "delivered" | "isCutOff" | "p50Ms" | "survivors">,
+  robots: number,
+): string {
+  const { p50Ms, survivors } = deliveries;
+  const latency = p50Ms === null ? "" : `, with a median latency of ${formatLatency(p50Ms)}`;
+  return `${countRobots(survivors, robots)} received ${formatDelivered(deliveries)} of the words${latency}`;
+}
+
+/** Returns a phrase such as `10 robots`, or `8 survivors` if some of the `robots` crash for good. */
+export function countRobots(survivors: number, robots: number): string {
+  return pluralize(survivors, survivors < robots ? "survivor" : "robot");
+}
+
+const NO_DELIVERIES = "The deliveries of the stream are unknown";
+
+function describeSpread(
+  measurements: GossipMeasurements,
+  diedOut: GossipResult["diedOut"],
+  robots: number,
+): string {
+  const { all, survivors, residue } = measurements;
+  const everyone = countRobots(survivors, robots);
+  const some = (count: number): string => `${formatThousands(count)} of ${everyone}`;
+  if (diedOut?.components)
+    return `Crashes split the graph, and ${some(diedOut.robotsComplete)} have the secret`;
+  if (diedOut && diedOut.robotsComplete < survivors)
+    return `Gossip died out when ${some(diedOut.robotsComplete)} had the secret`;
+  const subject = residue > 0 ? some(Math.round(survivors * (1 - residue))) : everyone;
+  const start = `${residue === 0 && survivors > 1 ? "All " : ""}${subject} reconstructed the secret`;
+  if (all) return `${start} ${describeReading(all, measurements)}`;
+  return residue > 0 ? `${start} before the run ended` : `${start}, but not at the same time`;
+}
+
+/** Keeps the state in which a run was cut short from passing for its result. */
+function qualify({ kind }: RunEnding, answer: string): string {
+  if (kind === "timed-out") return `Timed out: ${answer}`;
+  return kind === "stopped" ? `Stopped: ${answer}` : answer;
+}
