@@ -24,6 +24,7 @@ import {
 } from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
 import { ProtocolError } from "../../robots/protocols/runner.ts";
+import { DETAILED_ROBOTS_MAX } from "../../lab/replay/run_recording.ts";
 import type { SimFlags } from "./request.ts";
 import { announceReplayedCode } from "../shared/read_replay.ts";
 
@@ -43,7 +44,9 @@ export async function prepareLocalRun(
   if (isAntiEntropy(scenario.protocol)) return simulate;
   const thread = new SimThread({ ...options, isMuted: true });
   try {
-    const { outcome } = await thread.perform<"one">({ kind: "one", scenario });
+    const isDrawn = report !== undefined && scenario.robots <= DETAILED_ROBOTS_MAX;
+    const checksShow = isDrawn && options.protocolSource !== undefined;
+    const { outcome } = await thread.perform<"one">({ kind: "one", scenario, checksShow });
     const [first] = outcome.violations;
     if (report !== undefined && first?.checker === PROTOCOL_ERROR)
       throw protocolFailure(first.what, repeatCommand);

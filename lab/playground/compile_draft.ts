@@ -50,7 +50,7 @@ export function compileDraft(name: string, text: string): ProtocolModule {
       globalThis.eval(`(function (${parameters.join()}) {${body}})\n//# sourceURL=${name}`),
     );
     // Any hash marks the protocol as a file. Only hosts and replay files compare its value.
-    return { name, sha256: "draft", evaluate: () => run([]) };
+    return { name, sha256: "draft", codes: [code], evaluate: () => run([]) };
   } catch (error) {
     throw new InvalidValueError(describeLoadError(error, name));
   }

@@ -105,7 +105,9 @@ function recordRun(
   try {
     // The checkers take time, so they run only where they can change how the run ends.
     const checked = protocolModule !== undefined || !hasWinner(scenario);
-    const outcome = simulate(scenario, { recorder, protocolModule, checked });
+    const { onShown } = recording;
+    const checksShow = protocolModule !== undefined;
+    const outcome = simulate(scenario, { recorder, onShown, checksShow, protocolModule, checked });
     recording.end();
     const knownWords = knownWordsOf(recording.learnings, scenario.words);
     const metadata = buildRunMetadata(scenario, outcome.virtualMs);

@@ -4,6 +4,7 @@
  * @module
  */
 import { robotName } from "../../lib/ids.ts";
+import { AppearanceHistory } from "../../lib/gossip/appearance.ts";
 import { isPartitionRule } from "../../lib/faults/plan.ts";
 import { BlockWriter } from "../../ui/web/block_writer.ts";
 import type { DeliveryOutcome } from "../../ui/web/client/delivery_outcome.ts";
@@ -16,6 +17,9 @@ import { ranges } from "../../lib/format.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
 import type { MessageStep, MessageRoute, SimulationStep } from "../simulator/step.ts";
 import { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
+
+/** Largest run whose report has every robot and message. Each robot adds about a kilobyte. */
+export const DETAILED_ROBOTS_MAX = 2000;
 
 /**
  * Maximum number of messages and ticks in a recording, which must fit in a browser tab. It allows
@@ -33,6 +37,7 @@ export class RunRecording {
   readonly #crashes: PermanentCrashes;
   readonly #emit: (block: RunBlock) => void;
   readonly #writer = new BlockWriter();
+  readonly #appearances = new AppearanceHistory();
   readonly #conditions: Condition[];
   readonly #known: (readonly number[])[];
   readonly #generations: number[] = [];
@@ -132,8 +137,12 @@ export class RunRecording {
     if (this.#writer.isFull) this.#emit(this.#writer.take());
   };
 
+  /** Records a robot's appearance. Pass it as the option of the same name. */
+  readonly onShown = this.#appearances.add.bind(this.#appearances);
+
   end(): void {
-    this.#emit(this.#writer.take());
+    const { messages, robots } = this.#writer.take();
+    this.#emit({ messages, robots: { ...robots, ...this.#appearances.take() } });
   }
 
   #change(atUs: number, robot: number, condition: Condition): void {

@@ -22,7 +22,13 @@ export type SimulationTask =
       readonly count: number;
     }
   /** With `checked: false`, a program runs only once, instead of being checked for nondeterminism. */
-  | { readonly kind: "one"; readonly scenario: Scenario; readonly checked?: boolean }
+  | {
+      readonly kind: "one";
+      readonly scenario: Scenario;
+      readonly checked?: boolean;
+      /** Whether to call the protocol's `show`, and check that it has no effect. */
+      readonly checksShow?: boolean;
+    }
   /** Runs one seed without checkers. The tasks of one worker may use different protocols. */
   | {
       readonly kind: "measure";

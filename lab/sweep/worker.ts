@@ -53,8 +53,9 @@ async function perform(task: SimulationTask): Promise<void> {
 async function run(task: SimulationTask): Promise<TaskResult> {
   if (task.kind === "seeds") return runSeeds(task.series, task.first, task.count);
   if (task.kind === "one") {
-    const { scenario, checked = true } = task;
-    return { kind: "one", outcome: await trialAsync(scenario, simulate, { ...options, checked }) };
+    const { scenario, checked = true, checksShow } = task;
+    const settings = { ...options, checked, ...(checksShow && { checksShow, onShown() {} }) };
+    return { kind: "one", outcome: await trialAsync(scenario, simulate, settings) };
   }
   const outcome = await watchedTrial(scenarioOf(task.series, task.seed), {
     protocolModule: moduleOf(task.protocolSource),

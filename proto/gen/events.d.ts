@@ -53,6 +53,7 @@ export namespace hearsay {
             publicationWaits: number[];
             declaredSizes: number;
             declaredUploadMsMax: number;
+            appearances: hearsay.v1.Appearance.$Properties[];
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -102,9 +103,94 @@ export namespace hearsay {
                 publicationWaits?: (number[]|null);
                 declaredSizes?: (number|null);
                 declaredUploadMsMax?: (number|null);
+                appearances?: (hearsay.v1.Appearance.$Properties[]|null);
                 $unknowns?: Uint8Array[];
             }
-            type $Shape = hearsay.v1.Event.$Properties;
+            type $Shape = {
+              kind?: string|null;
+              robot?: string|null;
+              generation?: number|null;
+              count?: number|null;
+              messageIds?: string[]|null;
+              known?: number|null;
+              total?: number|null;
+              peers?: string[]|null;
+              reason?: string|null;
+              payloads?: number|null;
+              violation?: hearsay.v1.Violation.$Shape|null;
+              file?: hearsay.v1.File.$Shape|null;
+              host?: string|null;
+              lamport?: number|null;
+              seq?: number|null;
+              atMs?: number|null;
+              sentAtMs?: number|null;
+              keys?: string[]|null;
+              state?: string|null;
+              passages?: hearsay.v1.Passage.$Shape[]|null;
+              robotsStarted?: number|null;
+              robotsComplete?: number|null;
+              knownWords?: hearsay.v1.KnownWords.$Shape|null;
+              knownSum?: number|null;
+              cause?: string|null;
+              remedy?: string|null;
+              fraction?: number|null;
+              samples?: number[]|null;
+              completed?: number[]|null;
+              batch?: number|null;
+              learned?: hearsay.v1.WordSet.$Shape|null;
+              histogram?: number[]|null;
+              messageName?: string|null;
+              firstDeliveries?: number|null;
+              observation?: string|null;
+              receipts?: number[]|null;
+              streamBytes?: number|null;
+              gossipUntilMs?: number|null;
+              ignoresTicks?: boolean|null;
+              messageWaits?: number[]|null;
+              publicationWaits?: number[]|null;
+              declaredSizes?: number|null;
+              declaredUploadMsMax?: number|null;
+              appearances?: hearsay.v1.Appearance.$Shape[]|null;
+              $unknowns?: Uint8Array[];
+            };
+        }
+
+        interface IAppearance extends hearsay.v1.Appearance.$Properties {
+        }
+
+        class Appearance {
+            constructor(p?: hearsay.v1.Appearance.$Properties);
+            $unknowns?: Uint8Array[];
+            agoMs: number;
+            number?: (number|null);
+            state?: (string|null);
+            links: number[];
+            hasMoreLinks: boolean;
+            value?: ("number"|"state");
+            static encode(m: hearsay.v1.Appearance.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
+            static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Appearance & hearsay.v1.Appearance.$Shape;
+        }
+
+        namespace Appearance {
+            interface $Properties {
+                agoMs?: (number|null);
+                number?: (number|null);
+                state?: (string|null);
+                links?: (number[]|null);
+                hasMoreLinks?: (boolean|null);
+                value?: ("number"|"state");
+                $unknowns?: Uint8Array[];
+            }
+            type $Shape = {
+              agoMs?: number|null;
+              number?: number|null;
+              state?: string|null;
+              links?: number[]|null;
+              hasMoreLinks?: boolean|null;
+              $unknowns?: Uint8Array[];
+            } & (
+              ({ value?: undefined; number?: null; state?: null }|{ value?: "number"; number: number; state?: null }|{ value?: "state"; number?: null; state: string })
+            );
         }
 
         interface IWordSet extends hearsay.v1.WordSet.$Properties {

@@ -74,6 +74,7 @@ export const hearsay = $root.hearsay = (() => {
              * @property {Array.<number>|null} [publicationWaits] Event publicationWaits
              * @property {number|null} [declaredSizes] Event declaredSizes
              * @property {number|null} [declaredUploadMsMax] Event declaredUploadMsMax
+             * @property {Array.<hearsay.v1.Appearance.$Properties>|null} [appearances] Event appearances
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -87,7 +88,53 @@ export const hearsay = $root.hearsay = (() => {
 
             /**
              * Shape of an Event.
-             * @typedef {hearsay.v1.Event.$Properties} hearsay.v1.Event.$Shape
+             * @typedef {{
+             *   kind?: string|null;
+             *   robot?: string|null;
+             *   generation?: number|null;
+             *   count?: number|null;
+             *   messageIds?: Array.<string>|null;
+             *   known?: number|null;
+             *   total?: number|null;
+             *   peers?: Array.<string>|null;
+             *   reason?: string|null;
+             *   payloads?: number|null;
+             *   violation?: hearsay.v1.Violation.$Shape|null;
+             *   file?: hearsay.v1.File.$Shape|null;
+             *   host?: string|null;
+             *   lamport?: number|null;
+             *   seq?: number|null;
+             *   atMs?: number|null;
+             *   sentAtMs?: number|null;
+             *   keys?: Array.<string>|null;
+             *   state?: string|null;
+             *   passages?: Array.<hearsay.v1.Passage.$Shape>|null;
+             *   robotsStarted?: number|null;
+             *   robotsComplete?: number|null;
+             *   knownWords?: hearsay.v1.KnownWords.$Shape|null;
+             *   knownSum?: number|null;
+             *   cause?: string|null;
+             *   remedy?: string|null;
+             *   fraction?: number|null;
+             *   samples?: Array.<number>|null;
+             *   completed?: Array.<number>|null;
+             *   batch?: number|null;
+             *   learned?: hearsay.v1.WordSet.$Shape|null;
+             *   histogram?: Array.<number>|null;
+             *   messageName?: string|null;
+             *   firstDeliveries?: number|null;
+             *   observation?: string|null;
+             *   receipts?: Array.<number>|null;
+             *   streamBytes?: number|null;
+             *   gossipUntilMs?: number|null;
+             *   ignoresTicks?: boolean|null;
+             *   messageWaits?: Array.<number>|null;
+             *   publicationWaits?: Array.<number>|null;
+             *   declaredSizes?: number|null;
+             *   declaredUploadMsMax?: number|null;
+             *   appearances?: Array.<hearsay.v1.Appearance.$Shape>|null;
+             *   $unknowns?: Array.<Uint8Array>;
+             * }} hearsay.v1.Event.$Shape
              */
 
             /**
@@ -109,6 +156,7 @@ export const hearsay = $root.hearsay = (() => {
                 this.receipts = [];
                 this.messageWaits = [];
                 this.publicationWaits = [];
+                this.appearances = [];
                 if (p)
                     for (var ks = $Object.keys(p), i = 0; i < ks.length; ++i)
                         if (p[ks[i]] != null && ks[i] !== "__proto__")
@@ -460,6 +508,14 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.declaredUploadMsMax = 0;
 
             /**
+             * Event appearances.
+             * @member {Array.<hearsay.v1.Appearance.$Properties>} appearances
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.appearances = $util.emptyArray;
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -575,6 +631,10 @@ export const hearsay = $root.hearsay = (() => {
                     w.uint32(/* id 43, wireType 0 =*/344).uint32(m.declaredSizes);
                 if (m.declaredUploadMsMax != null && $Object.hasOwnProperty.call(m, "declaredUploadMsMax") && !$Object.is(m.declaredUploadMsMax, 0))
                     w.uint32(/* id 44, wireType 1 =*/353).double(m.declaredUploadMsMax);
+                if (m.appearances != null && m.appearances.length) {
+                    for (var i = 0; i < m.appearances.length; ++i)
+                        $root.hearsay.v1.Appearance.encode(m.appearances[i], w.uint32(/* id 45, wireType 2 =*/362).fork(), q + 1).ldelim();
+                }
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -1020,6 +1080,14 @@ export const hearsay = $root.hearsay = (() => {
                                 delete m.declaredUploadMsMax;
                             continue;
                         }
+                    case 45: {
+                            if (u !== 2)
+                                break;
+                            if (!(m.appearances && m.appearances.length))
+                                m.appearances = [];
+                            m.appearances.push($root.hearsay.v1.Appearance.decode(r, r.size(), $undefined, q + 1));
+                            continue;
+                        }
                     }
                     r.skipType(u, q, t);
                     if (!r.discardUnknown) {
@@ -1038,6 +1106,249 @@ export const hearsay = $root.hearsay = (() => {
             };
 
             return Event;
+        })();
+
+        v1.Appearance = (function() {
+
+            /**
+             * Properties of an Appearance.
+             * @typedef {Object} hearsay.v1.Appearance.$Properties
+             * @property {number|null} [agoMs] Appearance agoMs
+             * @property {number|null} [number] Appearance number
+             * @property {string|null} [state] Appearance state
+             * @property {Array.<number>|null} [links] Appearance links
+             * @property {boolean|null} [hasMoreLinks] Appearance hasMoreLinks
+             * @property {"number"|"state"} [value] Appearance value
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+
+            /**
+             * Properties of an Appearance.
+             * @memberof hearsay.v1
+             * @interface IAppearance
+             * @augments hearsay.v1.Appearance.$Properties
+             * @deprecated Use hearsay.v1.Appearance.$Properties instead.
+             */
+
+            /**
+             * Narrowed shape of an Appearance.
+             * @typedef {{
+             *   agoMs?: number|null;
+             *   number?: number|null;
+             *   state?: string|null;
+             *   links?: Array.<number>|null;
+             *   hasMoreLinks?: boolean|null;
+             *   $unknowns?: Array.<Uint8Array>;
+             * } & (
+             *   ({ value?: undefined; number?: null; state?: null }|{ value?: "number"; number: number; state?: null }|{ value?: "state"; number?: null; state: string })
+             * )} hearsay.v1.Appearance.$Shape
+             */
+
+            /**
+             * Constructs a new Appearance.
+             * @memberof hearsay.v1
+             * @classdesc Represents an Appearance.
+             * @constructor
+             * @param {hearsay.v1.Appearance.$Properties=} [p] Properties to set
+             * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+             */
+            const Appearance = function (p) {
+                this.links = [];
+                if (p)
+                    for (var ks = $Object.keys(p), i = 0; i < ks.length; ++i)
+                        if (p[ks[i]] != null && ks[i] !== "__proto__")
+                            this[ks[i]] = p[ks[i]];
+            };
+
+            /**
+             * Appearance agoMs.
+             * @member {number} agoMs
+             * @memberof hearsay.v1.Appearance
+             * @instance
+             */
+            Appearance.prototype.agoMs = 0;
+
+            /**
+             * Appearance number.
+             * @member {number|null|undefined} number
+             * @memberof hearsay.v1.Appearance
+             * @instance
+             */
+            Appearance.prototype.number = null;
+
+            /**
+             * Appearance state.
+             * @member {string|null|undefined} state
+             * @memberof hearsay.v1.Appearance
+             * @instance
+             */
+            Appearance.prototype.state = null;
+
+            /**
+             * Appearance links.
+             * @member {Array.<number>} links
+             * @memberof hearsay.v1.Appearance
+             * @instance
+             */
+            Appearance.prototype.links = $util.emptyArray;
+
+            /**
+             * Appearance hasMoreLinks.
+             * @member {boolean} hasMoreLinks
+             * @memberof hearsay.v1.Appearance
+             * @instance
+             */
+            Appearance.prototype.hasMoreLinks = false;
+
+            // OneOf field names bound to virtual getters and setters
+            let $oneOfFields;
+
+            /**
+             * Appearance value.
+             * @member {"number"|"state"|undefined} value
+             * @memberof hearsay.v1.Appearance
+             * @instance
+             */
+            $Object.defineProperty(Appearance.prototype, "value", {
+                get: $util.oneOfGetter($oneOfFields = ["number", "state"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            /**
+             * Encodes the specified Appearance message. Does not implicitly {@link hearsay.v1.Appearance.verify|verify} messages.
+             * @function encode
+             * @memberof hearsay.v1.Appearance
+             * @static
+             * @param {hearsay.v1.Appearance.$Properties} m Appearance message or plain object to encode
+             * @param {$protobuf.Writer} [w] Writer to encode to
+             * @returns {$protobuf.Writer} Writer
+             */
+            Appearance.encode = function (m, w, q) {
+                if (!w)
+                    w = $Writer.create();
+                if (q === $undefined)
+                    q = 0;
+                if (q > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (m.agoMs != null && $Object.hasOwnProperty.call(m, "agoMs") && !$Object.is(m.agoMs, 0))
+                    w.uint32(/* id 1, wireType 5 =*/13).float(m.agoMs);
+                if (m.number != null && $Object.hasOwnProperty.call(m, "number"))
+                    w.uint32(/* id 2, wireType 1 =*/17).double(m.number);
+                if (m.state != null && $Object.hasOwnProperty.call(m, "state"))
+                    w.uint32(/* id 3, wireType 2 =*/26).string(m.state);
+                if (m.links != null && m.links.length) {
+                    w.uint32(/* id 4, wireType 2 =*/34).uint32s(m.links);
+                }
+                if (m.hasMoreLinks != null && $Object.hasOwnProperty.call(m, "hasMoreLinks") && m.hasMoreLinks !== false)
+                    w.uint32(/* id 5, wireType 0 =*/40).bool(m.hasMoreLinks);
+                if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
+                    for (var i = 0; i < m.$unknowns.length; ++i)
+                        w.raw(m.$unknowns[i]);
+                return w;
+            };
+
+            /**
+             * Decodes an Appearance message from the specified reader or buffer.
+             * @function decode
+             * @memberof hearsay.v1.Appearance
+             * @static
+             * @param {$protobuf.Reader|Uint8Array} r Reader or buffer to decode from
+             * @param {number} [l] Message length if known beforehand
+             * @returns {hearsay.v1.Appearance & hearsay.v1.Appearance.$Shape} Appearance
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            Appearance.decode = function (r, l, z, q, g) {
+                if (!(r instanceof $Reader))
+                    r = $Reader.create(r);
+                if (q === $undefined)
+                    q = 0;
+                if (q > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                var c, m, v;
+                if (l === $undefined)
+                    c = r.len;
+                else {
+                    c = r.pos + l;
+                    if (c > r.len)
+                        throw $RangeError("index out of range");
+                    l = r.len;
+                    r.len = c;
+                }
+                m = g || new $root.hearsay.v1.Appearance();
+                while (r.pos < c) {
+                    var s = r.pos;
+                    var t = r.tag();
+                    if (t === z) {
+                        z = $undefined;
+                        break;
+                    }
+                    var u = t & 7;
+                    switch (t >>>= 3) {
+                    case 1: {
+                            if (u !== 5)
+                                break;
+                            if (!$Object.is(v = r.float(), 0))
+                                m.agoMs = v;
+                            else
+                                delete m.agoMs;
+                            continue;
+                        }
+                    case 2: {
+                            if (u !== 1)
+                                break;
+                            m.number = r.double();
+                            m.value = "number";
+                            continue;
+                        }
+                    case 3: {
+                            if (u !== 2)
+                                break;
+                            m.state = r.stringVerify();
+                            m.value = "state";
+                            continue;
+                        }
+                    case 4: {
+                            if (u === 2) {
+                                if (!(m.links && m.links.length))
+                                    m.links = [];
+                                r.uint32s(m.links);
+                                continue;
+                            }
+                            if (u !== 0)
+                                break;
+                            if (!(m.links && m.links.length))
+                                m.links = [];
+                            m.links.push(r.uint32());
+                            continue;
+                        }
+                    case 5: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.bool())
+                                m.hasMoreLinks = v;
+                            else
+                                delete m.hasMoreLinks;
+                            continue;
+                        }
+                    }
+                    r.skipType(u, q, t);
+                    if (!r.discardUnknown) {
+                        $util.makeProp(m, "$unknowns", false);
+                        (m.$unknowns || (m.$unknowns = [])).push(r.raw(s, r.pos));
+                    }
+                }
+                if (l !== $undefined) {
+                    if (r.pos !== c)
+                        throw $RangeError("index out of range");
+                    r.len = l;
+                }
+                if (z !== $undefined)
+                    throw $Error("missing end group");
+                return m;
+            };
+
+            return Appearance;
         })();
 
         v1.WordSet = (function() {

@@ -63,7 +63,8 @@ export function compileProtocol(source: ProtocolSource): ProtocolModule {
     for (const load of loaders) files.push(Object.freeze(load(files)));
     return main(files);
   }
-  return { name, sha256, importedNames, evaluate };
+  const codes = [source, ...imports].map((file) => ("code" in file ? file.code : ""));
+  return { name, sha256, importedNames, codes, evaluate };
 }
 
 /** Parses and freezes an imported file, unless that has been done. @throws SyntaxError */

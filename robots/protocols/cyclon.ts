@@ -105,6 +105,7 @@ const cyclon: Protocol<CyclonParameters, CyclonData, CyclonReport> = {
         merge(data, reply);
       },
       report: () => ({ view: [...view.keys()], ...counts }),
+      show: () => ({ links: view.keys() }),
     };
   },
   observe(robotCount, { size, rounds }) {

@@ -21,7 +21,10 @@ const flood: Protocol = {
     }
 
     forward(robot.known);
-    return { onMessage: ({ from, learned }) => forward(learned, from) };
+    return {
+      onMessage: ({ from, learned }) => forward(learned, from),
+      show: () => ({ value: robot.known.length < robot.wordCount ? "waiting" : "forwarded" }),
+    };
   },
 };
 

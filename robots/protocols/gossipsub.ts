@@ -164,6 +164,7 @@ const gossipsub: Protocol<GossipsubParameters> = {
         }
       },
       isIdle: () => announcementsLeft === 0 && unpublished.length === 0,
+      show: () => ({ links: peers.mesh }),
     };
   },
 };

@@ -101,6 +101,7 @@ const plumtree: Protocol<PlumtreeParameters> = {
         }
       },
       isIdle: () => unannounced.size === 0 && missing.size === 0,
+      show: () => ({ links: robot.neighbors.filter((peer) => !lazy.has(peer)) }),
     };
   },
 };

@@ -48,6 +48,7 @@ const pushSum: Protocol<PushSumParameters, PushSumData, number> = {
         weight += data[1];
       },
       report: () => sum / weight,
+      show: () => ({ value: sum / weight }),
     };
   },
   observe(robotCount, { epsilon, rounds }) {

@@ -58,6 +58,11 @@ const rumor: Protocol<RumorParameters> = {
         }
       },
       isIdle: () => hot.size === 0 || robot.neighbors.length === 0,
+      // The paper names the states after those of an epidemic.
+      show() {
+        if (hot.size > 0) return { value: "infected" };
+        return { value: robot.known.length === 0 ? "susceptible" : "removed" };
+      },
     };
   },
 };

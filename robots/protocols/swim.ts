@@ -185,6 +185,11 @@ const swim: Protocol<SwimParameters, SwimData, SwimReport> = {
         }
       },
       report: () => ({ startedMs, probeCount, misses, ...members.report() }),
+      show() {
+        const { suspects, dead } = members.report();
+        if (suspects.length > 0) return { value: "suspects a peer", links: suspects };
+        return { value: dead.length > 0 ? "declared a peer dead" : "trusts all peers" };
+      },
     };
   },
 

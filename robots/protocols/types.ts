@@ -119,6 +119,33 @@ export interface ProtocolHandlers<Data = unknown, Report = unknown> {
    * 64 MiB equally, but each gets at least 256 bytes.
    */
   report?(): Report;
+  /**
+   * Returns how the playground, a report and the live page draw the robot. It is called after the
+   * robot's inputs, and only if the robots are drawn one by one: never in an experiment, in a process
+   * with several robots, or in a simulation of more than 2,000. It must not send, draw random numbers
+   * or change the robot's state.
+   *
+   * @default the robot is shaded by the words that it knows
+   */
+  show?(): RobotAppearance;
+}
+
+/** How a robot is drawn, such as `{ value: 0.5 }` or `{ value: "leader", links: [2, 7] }`. */
+export interface RobotAppearance {
+  /**
+   * A finite number, which is written on the robot and gets a color from an ordered scale, or the name
+   * of a state. A name has up to 32 characters, and gets a color, a shape and a count in the legend.
+   *
+   * @default the robot is shaded by the words that it knows
+   */
+  readonly value?: number | string | undefined;
+  /**
+   * The numbers of the robots to which it has a link, such as its view or its parent in a tree. The
+   * first 100 are drawn.
+   *
+   * @default none
+   */
+  readonly links?: Iterable<number> | undefined;
 }
 
 /**

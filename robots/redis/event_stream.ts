@@ -217,7 +217,7 @@ function sentenceOf(event: HearsayEvent, unit: string, hasWinner: boolean): stri
 }
 
 function predicateOf(
-  { kind, robot, count, peers, cause, reason, file, messageName }: HearsayEvent,
+  { kind, robot, count, peers, cause, reason, file, messageName, appearances }: HearsayEvent,
   unit: string,
   hasWinner: boolean,
 ): string {
@@ -257,6 +257,12 @@ function predicateOf(
       return `wrote ${file?.path || "the result"}`;
     case "invariant-violated":
       return "found an invariant violation";
+    case "shown": {
+      const { number, state, links } = appearances?.at(-1) ?? {};
+      const linked = links?.length ? `links to r${links.join(", r")}` : undefined;
+      const parts = [number ?? state, linked].filter((part) => part !== undefined && part !== null);
+      return `shows: ${parts.join("; ") || "no value and no links"}`;
+    }
     case "removed":
       return "has left the run";
     case "faulted":

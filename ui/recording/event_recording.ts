@@ -12,6 +12,8 @@ import {
   pieceName,
   type WordSet,
 } from "../../lib/knowledge.ts";
+import { AppearanceHistory } from "../../lib/gossip/appearance.ts";
+import { numberOf } from "../../lib/ids.ts";
 import { samplesOf } from "../../lib/gossip/measurements.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { BlockWriter } from "../web/block_writer.ts";
@@ -105,6 +107,7 @@ export class EventRecording {
   readonly crashes: RunCrashes;
   readonly #options: EventRecordingOptions;
   #writer = new BlockWriter();
+  readonly #appearances = new AppearanceHistory();
   readonly #robots: NodeState[];
   readonly #slotByName: Map<string, number>;
   readonly #sent = new Set<string>();
@@ -197,6 +200,7 @@ export class EventRecording {
     if (node !== event.robot && kind !== "written") return;
     if (countsMemberRestarts(event) || (node === event.robot && this.#isResent(event))) return;
     if (kind === "measured") return this.#bufferTicks(event);
+    if (kind === "shown") return this.#bufferAppearances(event);
     // As in the summary, a process that exits after the result is written keeps its progress.
     if (kind === "written") this.#isWritten = true;
     if (kind === "died" && this.#isWritten && event.cause !== "host-gone") return;
@@ -239,7 +243,9 @@ export class EventRecording {
       else this.#writeRobot(record);
       this.#lastUs = Math.max(this.#lastUs, this.#toElapsedUs(record.atMs));
     }
-    return this.#writer.take();
+    const { messages, robots } = this.#writer.take();
+    // The page looks appearances up by their time, so they need not wait for late events.
+    return { messages, robots: { ...robots, ...this.#appearances.take() } };
   }
 
   /**
@@ -248,6 +254,7 @@ export class EventRecording {
    */
   restart(atMs: number): void {
     this.#writer = new BlockWriter();
+    this.#appearances.restart();
     this.#sent.clear();
     this.#early.clear();
     for (const slot of this.#robots.keys()) this.#writeState(atMs, slot);
@@ -277,6 +284,19 @@ export class EventRecording {
           histogram: event.histogram,
         }
       : undefined;
+  }
+
+  #bufferAppearances({ robot, atMs, appearances }: HearsayEvent): void {
+    for (const { agoMs, number, state, links, hasMoreLinks } of appearances ?? []) {
+      const atUs = this.#toElapsedUs((atMs ?? 0) - (agoMs ?? 0));
+      const value = number ?? state ?? undefined;
+      this.#lastUs = Math.max(this.#lastUs, atUs);
+      this.#appearances.add(atUs, numberOf(robot), {
+        ...(value !== undefined && { value }),
+        ...(links?.length && { links }),
+        ...(hasMoreLinks && { hasMoreLinks }),
+      });
+    }
   }
 
   #bufferTicks(event: HearsayEvent): void {

@@ -1,21 +1,23 @@
 /**
  * Positions the robots of a topology. A line, ring, star, grid or tree gets its textbook shape, which
  * a force simulation would bend or fold. Every other graph is laid out by d3-force. The result depends
- * only on the graph. Does not use the DOM.
+ * only on the graph. An overlay's layout instead follows its links as they change. Does not use the DOM.
  *
  * @module
  */
-import { forceCollide, forceLink, forceManyBody, forceSimulation } from "d3-force";
+import { forceCollide, forceLink, forceManyBody, forceSimulation, forceX, forceY } from "d3-force";
 import type { RingLayout } from "./ring_layout.ts";
 import type { DrawnGraph } from "./run.ts";
 
 /** The positions of a graph's robots, in arbitrary units. */
 export interface GraphLayout {
   readonly points: readonly Point[];
-  readonly edges: readonly (readonly [a: number, b: number])[];
+  readonly edges: readonly Edge[];
   /** The distance between the two closest robots. */
   readonly spacing: number;
 }
+
+export type Edge = readonly [a: number, b: number];
 
 interface Point {
   x: number;
@@ -43,6 +45,58 @@ const EDGE_LENGTH = 30;
 const REPULSION = 90;
 /** Steps of the force simulation. A third of the default is enough after a good first guess. */
 const FORCE_STEPS = 100;
+
+/** The pull toward the center, which keeps the unconnected parts of an overlay in the picture. */
+const GRAVITY = 0.03;
+/** A robot without links is pulled harder, or it would drift so far that the others became tiny. */
+const LONE_GRAVITY = 0.2;
+/** Steps of an overlay's simulation for each round that is played, and their strength. */
+const STEPS_PER_ROUND = 20;
+const MOVING_ALPHA = 0.1;
+/** After a jump by more rounds, the previous positions are no better than a new guess. */
+const FOLLOWED_ROUNDS_MAX = 5;
+
+/** The positions of an overlay's robots. They move smoothly while a run plays, and start over after a jump. */
+export class OverlayLayout {
+  #layout: GraphLayout = { points: [], edges: [], spacing: EDGE_LENGTH };
+  #round = 0;
+
+  /** Returns the positions for the links at the given time. They have no edges, which are drawn as links. */
+  at(round: number, count: number, links: readonly Edge[]): GraphLayout {
+    const elapsed = round - this.#round;
+    let { points } = this.#layout;
+    const isJump = elapsed < 0 || elapsed > FOLLOWED_ROUNDS_MAX || points.length !== count;
+    const steps = isJump ? FORCE_STEPS : Math.round(elapsed * STEPS_PER_ROUND);
+    if (steps === 0) return this.#layout;
+    const neighbors = Array.from({ length: count }, (): number[] => []);
+    for (const [a, b] of links) {
+      neighbors[a]!.push(b);
+      neighbors[b]!.push(a);
+    }
+    // The guess gives some robots the same position, from which they would repel each other violently.
+    if (isJump)
+      points = guessPoints(neighbors).map(({ x, y }, i) => ({
+        x: x + (EDGE_LENGTH / 3) * Math.cos(i),
+        y: y + (EDGE_LENGTH / 3) * Math.sin(i),
+      }));
+    const gravityOf = (_: unknown, i: number): number =>
+      neighbors[i]!.length > 0 ? GRAVITY : LONE_GRAVITY;
+    const simulation = createSimulation(points, links)
+      .force("x", forceX().strength(gravityOf))
+      .force("y", forceY().strength(gravityOf))
+      .force(
+        "repulsion",
+        forceManyBody()
+          .strength(-REPULSION)
+          .distanceMin(EDGE_LENGTH / 2),
+      );
+    if (!isJump) simulation.alpha(MOVING_ALPHA).alphaDecay(0);
+    // A large overlay takes fewer steps, or each frame would fall further behind than the last.
+    simulation.tick(isJump ? steps : Math.min(steps, Math.ceil(1000 / count)));
+    this.#round = round;
+    return (this.#layout = { ...this.#layout, points });
+  }
+}
 
 /** Computes the positions of a graph's robots. */
 export function layOutGraph(graph: DrawnGraph): GraphLayout {
@@ -131,18 +185,21 @@ function treePoints(neighbors: Neighbors): Point[] {
   return points.map(({ x, y }) => ({ x, y: y * Math.max(1, (0.6 * leaves) / levels) }));
 }
 
-/** Runs d3-force, whose random source has a fixed seed. */
 function forcePoints(neighbors: Neighbors): Point[] {
   const points = guessPoints(neighbors);
-  const links = edgesOf(neighbors).map(([source, target]) => ({ source, target }));
-  forceSimulation(points)
+  createSimulation(points, edgesOf(neighbors)).tick(FORCE_STEPS);
+  return points;
+}
+
+/** Sets up d3-force, whose random source has a fixed seed. Its steps move the points. */
+function createSimulation(points: readonly Point[], edges: readonly Edge[]) {
+  const links = edges.map(([source, target]) => ({ source, target }));
+  return forceSimulation([...points])
     .stop()
     .alphaDecay(1 - 0.001 ** (1 / FORCE_STEPS))
     .force("edges", forceLink(links))
     .force("repulsion", forceManyBody().strength(-REPULSION))
-    .force("overlap", forceCollide(EDGE_LENGTH / 2))
-    .tick(FORCE_STEPS);
-  return points;
+    .force("overlap", forceCollide(EDGE_LENGTH / 2));
 }
 
 /**
@@ -170,5 +227,6 @@ function hopsFrom(neighbors: Neighbors, start: number): number[] {
   for (const [robot, count] of hops) {
     for (const other of neighbors[robot]!) if (!hops.has(other)) hops.set(other, count + 1);
   }
-  return neighbors.map((_, robot) => hops.get(robot)!);
+  // An overlay may be split, and the forces then place the other parts.
+  return neighbors.map((_, robot) => hops.get(robot) ?? 0);
 }

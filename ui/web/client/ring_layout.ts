@@ -16,6 +16,9 @@ export interface RingLayout {
   readonly barriers?: readonly number[];
 }
 
+/** Minimum radius in pixels at which a robot's circle is labeled. */
+export const LABELED_RADIUS_MIN = 12;
+
 const RADIUS_MAX = 23;
 /** Maximum circle radius as a fraction of the ring size. Larger circles overlap on a small ring. */
 const RADIUS_SHARE_MAX = 0.09;

@@ -7,6 +7,10 @@
 import { type MessageBlock, Messages } from "./messages.ts";
 import { type NodeCrashes, type RobotBlock, Robots } from "./robots.ts";
 
+/** Limits of a graph that is drawn. Its layout takes about a second, and more would be a blur. */
+export const DRAWN_ROBOTS_MAX = 1000;
+export const DRAWN_EDGES_MAX = 10_000;
+
 /** Run metadata. Times are in seconds since the start of the run. */
 export interface RunMetadata {
   readonly endS: number;
@@ -41,6 +45,8 @@ export interface TopologyMetadata {
   /** The topology's name, parameters and size, and why it is not drawn if it is not. */
   readonly description: string;
   readonly graph?: DrawnGraph;
+  /** Whether the topology gives only the first neighbors. It then has no `graph`. */
+  readonly isOverlay?: boolean;
 }
 
 /** A connected graph that is small enough to draw. */
