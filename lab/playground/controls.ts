@@ -6,6 +6,7 @@
 import type { ProtocolChoice } from "../../robots/protocols/choice.ts";
 import { element, find } from "../../ui/web/client/dom.ts";
 import { showSlider } from "../../ui/web/client/fault_controls.ts";
+import { exampleSettings } from "./examples.ts";
 import { type ControlId, isRevealed } from "./lesson.ts";
 import { hasEffect, isEditable, publishEveryMsOf, type Settings } from "./settings.ts";
 
@@ -52,9 +53,12 @@ export function listenToControls(change: (changed: Partial<Settings>) => void): 
   }
   for (const name of MENUS) {
     const menu = find(`#${name}`, HTMLSelectElement);
-    menu.addEventListener("change", () =>
-      change({ [name]: menu.value, ...(name === "protocol" && { parameters: {} }) }),
-    );
+    menu.addEventListener("change", () => {
+      if (name !== "protocol") return change({ [name]: menu.value });
+      change({ ...exampleSettings(menu.value), isEditing: !find("#editor").hidden });
+      // On a phone, the menu is far below the robots and their explanation.
+      scrollTo(0, 0);
+    });
   }
   find("#parameters").addEventListener("change", () => {
     const entries = parameterFields().map(({ name, value }) => [name, value.trim()] as const);

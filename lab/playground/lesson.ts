@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { SimulationStep } from "../simulator/step.ts";
-import { DEFAULT_SETTINGS, type ManualFault, type Settings } from "./settings.ts";
+import { EXAMPLES, exampleSettings } from "./examples.ts";
+import { DEFAULT_SETTINGS, type ManualFault, type Settings, toFragment } from "./settings.ts";
 
 /** The ID of a form control. */
 export type ControlId =
@@ -17,10 +17,6 @@ export interface LessonStep {
   readonly text: string;
   /** The answer, which appears once playback has shown it. */
   readonly conclusion: string;
-  /** Text shown while a robot is down that the user killed at the start of the run. */
-  readonly afterKill?: string;
-  /** Whether playback continues to the end of the run, rather than stopping at convergence. */
-  readonly needsWinner?: true;
   readonly settings: Partial<Settings>;
   /** Controls that first appear in this step. */
   readonly introduces: readonly ControlId[];
@@ -28,14 +24,8 @@ export interface LessonStep {
   readonly legend?: readonly string[];
 }
 
-/** Text shown after the tutorial ends, or when the user opens a shared link to a run. */
-export const FREE_PLAY: Pick<LessonStep, "title" | "text"> = {
-  title: "Try it yourself",
-  text: "Change any setting, or edit a protocol. Faults stay active until you end them. The URL encodes the entire run, so anyone who opens it sees the same result.",
-};
-
 /** Text shown while the editor is open. */
-export const EDITING: typeof FREE_PLAY = {
+export const EDITING: Pick<LessonStep, "title" | "text"> = {
   title: "Edit a protocol",
   text: "Change the code and press Run. A link carries the settings but never the code, so download the file to share it.",
 };
@@ -81,29 +71,22 @@ export const LESSON: readonly LessonStep[] = [
     introduces: ["words", "cut"],
   },
   {
-    title: "Does quiet mean converged?",
-    text: "A robot that has the secret and learns nothing for three rounds is quiescent, and gets an outline. This time, the partition lasts 15 rounds. Does an outline mean that all robots are done? Press Play.",
+    title: "Finding an average",
+    text: "Gossip can also compute. The robots start with the numbers 1 to 10. In every round, each gives half of what it holds to a random peer, and shows its estimate of the average. Will they agree? Press Play.",
     conclusion:
-      "Quiet does not mean converged: during the partition, the left half became quiescent while the right half lacked the word.",
-    settings: {
-      robots: 20,
-      quietMs: 300,
-      seed: "5",
-      faults: [{ kind: "cut", fromMs: 0, toMs: 1500 }],
-    },
-    introduces: ["quietMs"],
-    legend: ["quiescent"],
+      "No robot has seen all the numbers. This is push-sum, and it relies on every message. Now set Loss to 30%.",
+    settings: { ...EXAMPLES["push-sum"]!.settings, protocol: "push-sum" },
+    introduces: [],
+    legend: ["messages per second"],
   },
   {
-    title: "Choosing a winner",
-    text: "Quiescent robots race to claim a key in a shared store. A robot that gets it writes the secret to a file. How many will? Press Play.",
+    title: "Detecting a failure",
+    text: "One robot crashes in round 10, without telling anyone. Every ten rounds, each robot pings just one peer, and gossips if it gets no answer. How do all of them find out? Press Play.",
     conclusion:
-      "Only one wins, here r6 (thick outline). Now press Kill to repeat the run with one robot down.",
-    afterKill: "Without that robot's words, no robot can finish. Press Revive to bring it back.",
-    needsWinner: true,
-    settings: { robots: 10, words: 20, quietMs: 300, seed: "6" },
-    introduces: ["kill"],
-    legend: ["down", "winner"],
+      "This is SWIM. A suspicion spreads fast, but the verdict waits, so that a slow robot has time to object.",
+    settings: { ...EXAMPLES["swim"]!.settings, protocol: "swim" },
+    introduces: [],
+    legend: ["crashed for good"],
   },
 ];
 
@@ -117,21 +100,28 @@ export function secretWords(count: number): string[] {
   return Array.from({ length: count }, (_, i) => `${words[i % words.length]} `);
 }
 
-/** Returns the preset settings of a step, counted from 1, or the defaults for step 0. */
-export function presetOf(lesson: number): Settings {
-  return { ...DEFAULT_SETTINGS, ...LESSON[lesson - 1]?.settings, lesson };
+/** Returns the settings of a step, counted from 1. Step 0 is outside the lesson, and has the protocol's example. */
+export function presetOf(lesson: number, protocol = DEFAULT_SETTINGS.protocol): Settings {
+  const step = LESSON[lesson - 1];
+  return step ? { ...DEFAULT_SETTINGS, ...step.settings, lesson } : exampleSettings(protocol);
+}
+
+/** Returns whether the settings are still those of their step or example. */
+export function isPreset(settings: Settings): boolean {
+  return toFragment(settings) === toFragment(presetOf(settings.lesson, settings.protocol));
+}
+
+/** Leaves the lesson if the step's text is about another kind of run, as an edited link can cause. */
+export function withFittingLesson(settings: Settings): Settings {
+  const preset = presetOf(settings.lesson);
+  const names = ["protocol", "isEditing", "topology", "publishEveryMs"] as const;
+  const fits = names.every((name) => settings[name] === preset[name]);
+  return fits ? settings : { ...settings, lesson: 0 };
 }
 
 /** Returns the labels of the legend entries that a step shows, or `undefined` to show all. */
 export function legendOf(lesson: number): string[] | undefined {
   return lesson === 0 ? undefined : LESSON.slice(0, lesson).flatMap(({ legend = [] }) => legend);
-}
-
-/** Returns the kinds of simulation steps not to draw, because the lesson explains them later. */
-export function hiddenKindsOf(lesson: number): SimulationStep["kind"][] {
-  const legend = legendOf(lesson);
-  if (legend === undefined || legend.includes("winner")) return [];
-  return legend.includes("quiescent") ? ["wrote"] : ["done", "wrote"];
 }
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Displays the current lesson step and the results of its runs.
+ * Displays the current lesson step or example, and the results of its runs.
  *
  * @module
  */
@@ -7,6 +7,7 @@ import { describeAnswer } from "../../lib/gossip/answer.ts";
 import { capitalize, pluralize } from "../../lib/format.ts";
 import { describeDeliveries, describeNoWordSent } from "../../lib/gossip/deliveries.ts";
 import { describeDeclaredSizes, type GossipResult } from "../../lib/gossip/result.ts";
+import type { RunObservation } from "../../lib/gossip/observation.ts";
 import { CurveSketch } from "../../ui/web/curve_sketch.ts";
 import { type Html, html } from "../../ui/web/html.ts";
 import { coverageByAgeChart, observationCharts } from "../../ui/web/observation_charts.ts";
@@ -18,15 +19,18 @@ import {
 import { element, find } from "../../ui/web/client/dom.ts";
 import { convergedAtS, type Panel } from "../../ui/web/client/player.ts";
 import type { SimulatedRun } from "./simulator.ts";
-import { EDITING, FREE_PLAY, LESSON, presetOf } from "./lesson.ts";
-import { ROUND_S, type Settings, toFragment } from "./settings.ts";
+import { EXAMPLES } from "./examples.ts";
+import { withoutFlagAdvice } from "./flag_advice.ts";
+import { EDITING, isPreset, LESSON } from "./lesson.ts";
+import { ROUND_S, type Settings } from "./settings.ts";
 
 export type PlayedRun = Panel & Pick<SimulatedRun, "outcome" | "knownWords">;
 
 export function showLesson(settings: Settings): void {
   const { lesson } = settings;
   const isInLesson = lesson > 0;
-  const { title, text } = LESSON[lesson - 1] ?? (settings.isEditing ? EDITING : FREE_PLAY);
+  const { title, text } =
+    LESSON[lesson - 1] ?? (settings.isEditing ? EDITING : exampleText(settings));
   find("main").classList.toggle("in-lesson", isInLesson);
   find("#step-number").textContent = isInLesson
     ? `The hearsay lesson, step ${lesson} of ${LESSON.length}`
@@ -37,7 +41,7 @@ export function showLesson(settings: Settings): void {
   find("#step-back").hidden = lesson <= 1;
   find("#step-play").hidden = !isInLesson;
   find("#step-skip").hidden = lesson !== 1;
-  find("#step-changed").hidden = !isInLesson || isPreset(settings);
+  find("#step-changed").hidden = settings.isEditing || isPreset(settings);
 }
 
 /**
@@ -47,7 +51,7 @@ export function showLesson(settings: Settings): void {
 export function showResults(settings: Settings, results: readonly PlayedRun[], atS: number): void {
   const step = LESSON[settings.lesson - 1];
   const reached = results.filter(
-    ({ run }) => step === undefined || atS >= (step.needsWinner ? run.endS : convergedAtS(run)),
+    ({ run }) => step === undefined || atS >= (run.metadata.gossip ? convergedAtS(run) : run.endS),
   );
   const spans = reached.map(resultElement);
   if (
@@ -57,8 +61,6 @@ export function showResults(settings: Settings, results: readonly PlayedRun[], a
     spans.length > 0
   )
     spans.push(element("span", step.conclusion, "conclusion"));
-  if (step?.afterKill !== undefined && hasOnlyKilledAtStart(settings))
-    spans.push(element("span", step.afterKill, "conclusion"));
   const target = find("#result");
   // This runs on every frame, and screen readers announce each replacement.
   if (target.textContent !== spans.map((span) => span.textContent).join(""))
@@ -76,16 +78,33 @@ export function showCurves(runs: readonly PlayedRun[], previous: readonly Gossip
 
 /** Returns the time at which a step has its result: the end of the round in which all runs converge. */
 export function resultAtS({ lesson }: Settings, results: readonly PlayedRun[]): number {
-  if (lesson === 0 || LESSON[lesson - 1]?.needsWinner) return Infinity;
+  if (lesson === 0 || !results[0]!.run.metadata.gossip) return Infinity;
   return Math.ceil(Math.max(...results.map(({ run }) => convergedAtS(run))) / ROUND_S) * ROUND_S;
+}
+
+function exampleText(settings: Settings): typeof EDITING {
+  const { title, text, watch, suggestion } = EXAMPLES[settings.protocol]!;
+  const sentences = isPreset(settings) ? [text, watch, suggestion] : [text, suggestion];
+  return { title, text: sentences.join(" ") };
+}
+
+/** Draws the observer's numbers. Those that never had a value are only named. */
+function observedCurves(observation: RunObservation, previous?: RunObservation): Html {
+  const { curve, notes } = observation;
+  const empty = observation.names.filter((name) => !curve.some(({ values }) => name in values));
+  const names = observation.names.filter((name) => !empty.includes(name));
+  const charts = observationCharts(
+    new CurveSketch({ ...observation, names }),
+    notes.map(withoutFlagAdvice),
+    previous && new CurveSketch(previous),
+  );
+  return html`${charts}
+  ${empty.length > 0 && html`<p class="hint">Not measured in this run: ${empty.join(", ")}.</p>`}`;
 }
 
 function curvesOf({ name, run, outcome }: PlayedRun, previous?: GossipResult): Html | undefined {
   const { observation, measurements, deliveries, payloadMessages } = outcome.result!;
-  const previousSketch = previous?.observation && new CurveSketch(previous.observation);
-  const observed =
-    observation &&
-    observationCharts(new CurveSketch(observation), observation.notes, previousSketch);
+  const observed = observation && observedCurves(observation, previous?.observation);
   if (observed && measurements)
     return html`${observed}
       <p class="hint">
@@ -93,7 +112,7 @@ function curvesOf({ name, run, outcome }: PlayedRun, previous?: GossipResult): H
       </p>`;
   if (!deliveries) return observed;
   const sentences = describeDeliveries(deliveries).map(
-    ([label, text]) => `${capitalize(label)}: ${text}. `,
+    ([label, text]) => `${capitalize(label)}: ${withoutFlagAdvice(text)}. `,
   );
   const sizes = describeDeclaredSizes(outcome.result!);
   const noWordSent = describeNoWordSent(deliveries, payloadMessages);
@@ -107,22 +126,13 @@ function curvesOf({ name, run, outcome }: PlayedRun, previous?: GossipResult): H
     </div>`;
 }
 
-function hasOnlyKilledAtStart(settings: Settings): boolean {
-  const [fault, ...others] = settings.faults;
-  const isDown = fault?.kind === "kill" && fault.fromMs === 0 && fault.toMs === undefined;
-  return isDown && isPreset({ ...settings, faults: others });
-}
-
-function isPreset(settings: Settings): boolean {
-  return toFragment(settings) === toFragment(presetOf(settings.lesson));
-}
-
 /** Describes how a run ends. `name` is empty unless several runs are compared. */
 function resultElement({ name, run, outcome }: PlayedRun): HTMLElement {
   const { rounds, virtualMs, result, violations } = outcome;
-  if (violations[0]) return element("span", `Violation: ${violations[0].what}.`, "failed");
+  if (violations[0])
+    return element("span", `Violation: ${withoutFlagAdvice(violations[0].what)}.`, "failed");
   if (result?.observation ?? result?.deliveries) {
-    const answer = describeAnswer(result, run.robots.count);
+    const answer = withoutFlagAdvice(describeAnswer(result, run.robots.count));
     const text = name === "" ? answer : `${name}: ${answer}`;
     return element("span", `${text}.`, result.ending.kind === "measured" ? "" : "failed");
   }

@@ -34,8 +34,8 @@ export function playgroundPage(script: string, simulator: string): string {
       <div class="run">
         <p id="problem" class="failed" role="alert"></p>
         <p id="notice" role="status"></p>
-        <div id="curves"></div>
         ${SECRET} ${playerElements({ roundS: ROUND_S, gossip: {} })}
+        <div id="curves" class="advanced"></div>
         <p id="setup" class="hint"></p>
       </div>
       <div id="run-messages" class="advanced">${MESSAGES}</div>
@@ -75,7 +75,9 @@ function menu(id: string, label: string, values: readonly string[]): string {
 
 const PANEL = markup(`<div class="panel">
 <section class="lesson" aria-labelledby="step-title">
-<p id="step-number"></p><h1 id="step-title"></h1><p id="step-text" aria-live="polite"></p>
+<p id="step-number"></p><h1 id="step-title"></h1>
+<div id="explanation"><p id="step-text" aria-live="polite"></p>
+<p id="step-changed" class="hint">The settings have changed. <button type="button" id="step-reset">Restore them</button></p></div>
 <p id="result" role="status"></p>
 <div class="row"><button type="button" id="step-skip">Skip lesson</button><button type="button" id="step-back">Back</button><button type="button" id="step-play">Play</button><button type="button" id="step-next">Next</button></div>
 </section>
@@ -85,7 +87,7 @@ ${menu("topology", "Topology", TOPOLOGIES)}
 ${setting("children", "Children per robot")}${setting("degree", "Degree")}${setting("rewire", "Rewiring probability", 0.01)}${setting("links", "Links per new robot")}
 ${menu("protocol", "Protocol", PROTOCOL_NAMES)}
 <div class="advanced"><button type="button" id="edit"></button><p id="not-editable" class="hint">Choose another protocol to edit its source. Anti-entropy is part of the engine.</p></div>
-<div id="parameters" role="group" aria-label="Parameters of the protocol"></div>
+<div id="parameters" class="advanced" role="group" aria-label="Parameters of the protocol"></div>
 <label class="slider">Exchange<select id="exchange"><option value="push">push</option><option value="pull">pull</option><option value="push-pull">push-pull</option><option value="all">all three, side by side</option></select></label>
 ${setting("fanout", "Fanout")}
 <label class="slider" for="robots">Robots<output id="robots-shown"></output><input type="range" id="robots" min="0" max="8"></label>
@@ -93,7 +95,6 @@ ${setting("words", "Words")}${setting("publishEveryMs", "Stream: a word every", 
 ${setting("crash", "Permanent crashes", 5)}${setting("crashAtMs", "Time of the crashes", 100)}${setting("quietMs", "Quiet period", 100)}
 <label class="slider">Seed<span class="row"><input id="seed" maxlength="40"><button type="button" id="reseed">Next seed</button></span></label>
 <button type="button" id="undo">Undo all partitions and kills</button>
-<p id="step-changed" class="hint">The lesson describes the original settings. <button type="button" id="step-reset">Restore them</button></p>
 </section>
 <details id="commands" class="advanced"><summary>Reproduce this run in a terminal</summary>
 <p>Run this in a clone of hearsay, or in a project that has installed it. <span id="download-hint">First download the file and move it there, under the name in the command.</span></p>

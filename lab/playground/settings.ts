@@ -263,10 +263,6 @@ export function parseFragment(fragment: string): Settings {
   const parameters = [...params]
     .filter(([name, value]) => name.startsWith(PARAMETER_PREFIX) && value !== "")
     .map(([name, value]) => [name.slice(PARAMETER_PREFIX.length), value] as const);
-  const publishEveryMs = number("publishEveryMs");
-  // The text of the lesson is true only of anti-entropy that spreads a secret on the complete graph.
-  const fitsLesson =
-    protocol === DEFAULT_PROTOCOL.name && topology === "complete" && publishEveryMs === 0;
   const settings: Settings = {
     ...DEFAULT_SETTINGS,
     ...Object.fromEntries(Object.keys(LIMITS).map((name) => [name, number(name as Numbers)])),
@@ -276,7 +272,6 @@ export function parseFragment(fragment: string): Settings {
     exchange: exchange ?? DEFAULT_SETTINGS.exchange,
     isEditing: params.get("isEditing") === "true",
     parameters: Object.fromEntries(parameters),
-    lesson: fitsLesson ? number("lesson") : 0,
     faults: faults.slice(0, FAULTS_MAX),
   };
   const unused = Object.entries(DEFAULT_SETTINGS).filter(([name]) => !hasEffect(name, settings));

@@ -19,7 +19,7 @@ import { simulate } from "../simulator/simulate.ts";
 import type { RunBlock, RunMetadata } from "../../ui/web/client/run.ts";
 import { describeOverlap } from "../../coordinator/settings/overlap.ts";
 import { compileDraft } from "./compile_draft.ts";
-import { hiddenKindsOf } from "./lesson.ts";
+import { withoutFlagAdvice } from "./flag_advice.ts";
 import { planOf, type PlaygroundPlan, protocolOf } from "./plan.ts";
 import { fileNameOf, type Settings, variantsOf } from "./settings.ts";
 
@@ -38,6 +38,9 @@ const WORKER_GLOBALS = [
   "scheduler",
   "postMessage",
 ];
+
+/** The lesson does not explain quiescence or the winner, so it does not draw them. */
+const KINDS_OUTSIDE_LESSON = ["done", "wrote"] as const;
 
 export interface PlaygroundRequest {
   readonly settings: Settings;
@@ -81,12 +84,13 @@ function recordRuns({ settings, draft }: PlaygroundRequest): PlaygroundResult {
     operation = "use these settings";
     plans = variants.map((variant, i) => planOf(variant, protocols[i]));
     operation = "finish this run";
-    const hiddenKinds = hiddenKindsOf(settings.lesson);
+    const hiddenKinds = settings.lesson > 0 ? KINDS_OUTSIDE_LESSON : [];
     const runs = plans.map(({ scenario }) => recordRun(scenario, module, hiddenKinds));
     return { kind: "runs", plans, runs };
   } catch (error) {
     if (!(error instanceof InvalidValueError || error instanceof ProtocolError)) throw error;
-    return { kind: "problem", plans, text: `Cannot ${operation}: ${error.message}.` };
+    const text = `Cannot ${operation}: ${withoutFlagAdvice(error.message)}.`;
+    return { kind: "problem", plans, text };
   }
 }
 

@@ -1,12 +1,19 @@
-/** Tests that the playground's faults stay as set, and that the lesson describes its runs. */
+/** Tests that the playground's faults stay as set, and that the lesson and the examples describe their runs. */
 import { describe, expect, it } from "vitest";
 
 import { RunRecording } from "../../../lab/replay/run_recording.ts";
+import { EXAMPLES, exampleSettings } from "../../../lab/playground/examples.ts";
 import { planOf } from "../../../lab/playground/plan.ts";
 import { LESSON, presetOf } from "../../../lab/playground/lesson.ts";
-import { parseFragment, type Settings, variantsOf } from "../../../lab/playground/settings.ts";
+import {
+  parseFragment,
+  type Settings,
+  toFragment,
+  variantsOf,
+} from "../../../lab/playground/settings.ts";
 import type { SimulationOutcome } from "../../../lib/simulation/outcome.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
+import { PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
 import { type Knowledge, Robots } from "../../../ui/web/client/robots.ts";
 
 interface Played extends SimulationOutcome {
@@ -24,6 +31,10 @@ function play(settings: Settings, variant = 0): Played {
     ...outcome,
     statesAt: (atS) => Array.from({ length: robots.count }, (_, robot) => robots.at(robot, atS)),
   };
+}
+
+function valuesOf(settings: Settings): Readonly<Record<string, number>> {
+  return play(settings).result!.observation!.values;
 }
 
 describe("playground faults", () => {
@@ -76,18 +87,85 @@ describe("lesson", () => {
     expect(counts).toEqual([[1], [10], [20]]);
   });
 
-  it("step 5 has a quiescent left half while the right half lacks the word", () => {
-    const states = play(presetOf(5)).statesAt(1.5);
-    expect(states.slice(10).filter(({ condition }) => condition === "up")).toEqual([]);
-    expect(states.slice(0, 10).filter(({ known }) => known > 0)).toEqual([]);
+  it("step 5 agrees on the average, but on another value with the suggested loss", () => {
+    const loss = Number(/set Loss to (\d+)%/.exec(LESSON[4]!.conclusion)![1]);
+    expect(valuesOf(presetOf(5))["error"]).toBeLessThan(1e-6);
+    const { error, spread } = valuesOf({ ...presetOf(5), loss });
+    expect(spread).toBeLessThan(1e-6);
+    expect(error).toBeGreaterThan(0.01);
   });
 
-  it("step 6 is won by r6, and cannot finish until a killed robot is revived", () => {
-    expect(play(presetOf(6)).statesAt(10)[5]!.condition).toBe("winner");
-    for (let robot = 0; robot < 10; robot++) {
-      const kill = { kind: "kill", robot, fromMs: 0 } as const;
-      expect(play({ ...presetOf(6), faults: [kill] }).done).toBe(0);
-      expect(play({ ...presetOf(6), faults: [{ ...kill, toMs: 900 }] }).done).toBe(10);
+  it("step 6 loses one robot in round 10, and its verdict comes long after the suspicion", () => {
+    const { curve, values } = play(presetOf(6)).result!.observation!;
+    expect([curve[9]!.robotsUp, curve[11]!.robotsUp]).toEqual([20, 19]);
+    expect(values["detected"]).toBe(1);
+    expect(values["verdict_s"]).toBeGreaterThan(3 * values["suspicion_s"]!);
+  });
+});
+
+describe("examples", () => {
+  /** Applies the suggestion of an example, which names a slider or a parameter. */
+  function suggested(protocol: string): Settings {
+    const [, label, value] = /^Set (.+) to (\d+)/.exec(EXAMPLES[protocol]!.suggestion)!;
+    const slider = { Loss: "loss", "Permanent crashes": "crash" }[label!];
+    const change = `${slider ?? `protocol.${label}`}=${value}`;
+    const params = new URLSearchParams(toFragment(exampleSettings(protocol)));
+    for (const [name, given] of new URLSearchParams(change)) params.set(name, given);
+    return parseFragment(params.toString());
+  }
+
+  it.each(PROTOCOL_NAMES)("the settings of %s survive in a link", (protocol) => {
+    const settings = exampleSettings(protocol);
+    expect(EXAMPLES).toHaveProperty(protocol);
+    expect(parseFragment(toFragment(settings))).toEqual(settings);
+  });
+
+  it("anti-entropy converges with 30% loss", () => {
+    const settings = exampleSettings("anti-entropy");
+    expect([settings.loss, play(settings).rounds]).toEqual([30, expect.any(Number)]);
+  });
+
+  it("rumor misses five robots, and none with the suggested k", () => {
+    expect(play(exampleSettings("rumor")).result!.diedOut?.robotsComplete).toBe(95);
+    expect(play(suggested("rumor")).rounds).toBeDefined();
+  });
+
+  it("flood reaches the average robot at least twice, and misses a few with loss", () => {
+    const { rounds, result } = play(exampleSettings("flood"));
+    expect(rounds).toBeDefined();
+    expect(result!.payloadMessages).toBeGreaterThan(2 * 100);
+    expect(play(suggested("flood")).result!.diedOut?.robotsComplete).toBe(93);
+  });
+
+  it("plumtree sends each word after the first over the 19 edges of a tree, and repairs loss", () => {
+    const settings = exampleSettings("plumtree");
+    const first = play({ ...settings, words: 1 }).result!;
+    const all = play(settings).result!;
+    expect(all.payloadMessages - first.payloadMessages).toBe(19 * (settings.words - 1));
+    expect(all.deliveries!.delivered).toBe(1);
+    expect(play(suggested("plumtree")).result!.deliveries!.delivered).toBeGreaterThan(0.9);
+  });
+
+  it("gossipsub delivers all words from round 50 on, with more duplicates in a larger mesh", () => {
+    const settings = exampleSettings("gossipsub");
+    const { delivered, duplicates } = play(settings).result!.deliveries!;
+    expect([planOf(settings).scenario.stream?.warmUpMs, delivered]).toEqual([5000, 1]);
+    const larger = play(suggested("gossipsub")).result!.deliveries!;
+    expect(larger.duplicates).toBeGreaterThan(2 * duplicates!);
+  });
+
+  it("push-sum and swim are the last steps of the lesson, and loss makes swim suspect healthy robots", () => {
+    expect({ ...exampleSettings("push-sum"), lesson: 5 }).toEqual(presetOf(5));
+    expect({ ...exampleSettings("swim"), lesson: 6 }).toEqual(presetOf(6));
+    expect(valuesOf(exampleSettings("swim"))["false_suspicions"]).toBe(0);
+    expect(valuesOf(suggested("swim"))["false_suspicions"]).toBeGreaterThan(0);
+  });
+
+  it("cyclon has links to crashed robots from round 15 on, and forgets all of them", () => {
+    for (const settings of [exampleSettings("cyclon"), suggested("cyclon")]) {
+      const { curve, values } = play(settings).result!.observation!;
+      expect(curve.find((row) => row.values["dead_links"]! > 0)?.round).toBe(15);
+      expect(values["dead_links"]).toBe(0);
     }
   });
 });

@@ -16,6 +16,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } 
 
 import type { GossipMeasurements } from "../../../lib/gossip/measurements.ts";
 import { protocolSources } from "../../../lab/playground/page.ts";
+import { PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
 import { openWatched, startChromium, type WatchedPage } from "../../../tools/chromium.ts";
 import { buildPlayground } from "../../../tools/docs/playground.ts";
 import { MANIFEST } from "../../../tools/entries.ts";
@@ -29,6 +30,7 @@ const ROOT = join(import.meta.dirname, "../../..");
 
 /** Page script that lists the essential elements that are off screen or covered. */
 const FIND_OBSCURED = `[...document.querySelectorAll("#step-title, #step-next, #play, #secret-words, #rings canvas, .faults button:not([hidden])")]
+  .filter((each) => each.checkVisibility())
   .filter((each) => {
     const { top, bottom, left, right } = each.getBoundingClientRect();
     const front = document.elementFromPoint((left + right) / 2, (top + bottom) / 2);
@@ -160,6 +162,7 @@ describe("playground", () => {
         .filter((each) => each.checkVisibility()).map((each) => each.id || each.name).join()`);
     expect(await shown()).toBe("exchange,fanout");
     await page.selectOption("#protocol", "rumor");
+    await page.fill("#robots", "1");
     await page.selectOption("#topology", "random-regular");
     await eventually(async () => (await shown()) === "degree,k,fanout");
     await page.fill("#degree", "3");
@@ -277,14 +280,14 @@ describe("playground", () => {
 
   it.each([
     { width: 375, height: 812 },
-    { width: 1200, height: 850 },
+    { width: 1366, height: 768 },
   ])(
     "each lesson step waits, withholds its result, adds controls and fits a screen $width pixels wide",
     async (viewport) => {
       const { page, errors } = await openWatched(browser, { viewport });
       await page.goto(pageUrl);
       let trace: string | null = "";
-      for (const controls of [1, 2, 3, 5, 6, 7]) {
+      for (const controls of [1, 2, 3, 5, 3, 3]) {
         const previous = trace;
         await eventually(async () => (await page.textContent("#trace")) !== previous);
         trace = await page.textContent("#trace");
@@ -309,44 +312,109 @@ describe("playground", () => {
     },
   );
 
-  it("each lesson step ends with its result within ten seconds, and shows only what it has explained", async () => {
+  it("each lesson step ends with its result in a short time, and shows only what it has explained", async () => {
     const { page, errors } = await openWatched(browser, { viewport: { width: 1366, height: 768 } });
     await page.goto(pageUrl);
     const steps = [
-      { rounds: 4, keys: 2, r1: "is up" },
-      { rounds: 12, keys: 0, r1: "is up" },
-      { rounds: 10, keys: 3, r1: "is up" },
-      { rounds: 13, keys: 3, r1: "is up" },
-      { rounds: 19, keys: 4, r1: "is up" },
-      { rounds: 7.5, keys: 6, r1: "is quiescent" },
+      { rounds: 4, keys: 2, secondsMax: 10 },
+      { rounds: 12, keys: 0, secondsMax: 10 },
+      { rounds: 10, keys: 3, secondsMax: 10 },
+      { rounds: 13, keys: 3, secondsMax: 10 },
+      { rounds: 30, keys: 2, secondsMax: 30 },
+      { rounds: 87, keys: 3, secondsMax: 30 },
     ];
     let trace: string | null = "";
-    for (const { rounds, keys, r1 } of steps) {
+    for (const { rounds, keys, secondsMax } of steps) {
       const previous = trace;
       await eventually(async () => (await page.textContent("#trace")) !== previous);
       trace = await page.textContent("#trace");
       await page.locator("#rings canvas").first().press("ArrowDown");
       await page.keyboard.press("End");
       expect(await page.textContent("#round")).toBe(`round ${rounds}`);
-      expect(rounds / Number(await page.inputValue("#speed"))).toBeLessThanOrEqual(10);
+      expect(rounds / Number(await page.inputValue("#speed"))).toBeLessThanOrEqual(secondsMax);
       expect(await page.locator(".legend li:visible").count()).toBe(keys);
-      expect(await page.textContent("#about")).toContain(`r1 ${r1}`);
+      expect(await page.textContent("#about")).toContain("r1 is up");
       await page.click("#step-next");
     }
     expect(errors).toEqual([]);
   });
 
-  it("Kill repeats the last lesson step with a robot down, until Revive lets it finish", async () => {
-    const { page, errors } = await open("lesson=6&words=20&quietMs=300&seed=6");
-    await page.selectOption("#speed", "50");
-    await page.click("#step-play");
-    await page.locator("#result", { hasText: "Now press Kill" }).waitFor();
+  it("Kill repeats a finished run with a robot down, until Revive brings it back", async () => {
+    const { page, errors } = await open("protocol=push-sum");
+    await pauseAtStart(page);
+    await page.keyboard.press("End");
     await page.click("#kill");
-    await page.locator("#result", { hasText: /within 100 rounds.*Press Revive/ }).waitFor();
-    expect(await page.textContent("#rings")).toMatch(/^0 of 10 know all 20 words/);
+    await expectText(page, "#rings", "9 of 10");
+    expect(page.url()).toMatch(/kill=r1%3A0-$/);
     await page.getByRole("button", { name: "Revive r1" }).click();
-    await page.locator("#result", { hasText: "This run converges" }).waitFor();
+    await expectText(page, "#rings", "10 of 10");
     expect(errors).toEqual([]);
+  });
+
+  it.for([
+    { viewport: { width: 1366, height: 768 }, colorScheme: "light" },
+    { viewport: { width: 390, height: 844 }, colorScheme: "dark" },
+  ] as const)(
+    "each protocol opens with the robots and Play in view, values and no flags, $viewport.width pixels wide",
+    async (options) => {
+      const { page, errors } = await openWatched(browser, options);
+      await page.goto(pageUrl);
+      await page.click("#step-skip");
+      for (const protocol of PROTOCOL_NAMES) {
+        await page.locator("#protocol").scrollIntoViewIfNeeded();
+        await page.selectOption("#protocol", protocol);
+        await expectText(page, "#setup", protocol);
+        await page.evaluate("back.click()");
+        await page.keyboard.press("End");
+        await page.evaluate("new Promise(requestAnimationFrame)");
+        // On a phone, the fault buttons may need scrolling.
+        const obscured = await page.evaluate<string[]>(FIND_OBSCURED);
+        expect(
+          obscured.filter((each) => !/id="(cut|kill)"/.test(each)),
+          protocol,
+        ).toEqual([]);
+        expect(await page.innerText("#step-text")).toContain("Watch");
+        expect(await page.innerText("main")).not.toMatch(/no value|Not measured|Warning| --[a-z]/);
+        const rounds = 10 * Number.parseFloat(await page.innerText("#seconds"));
+        expect(rounds / Number(await page.inputValue("#speed")), protocol).toBeLessThan(75);
+      }
+      await expectAccessible(page);
+      expect(errors).toEqual([]);
+    },
+  );
+
+  it("a link keeps its own settings, and says what to watch only once the example is restored", async () => {
+    const { page, errors } = await open("protocol=swim&robots=5");
+    await expectText(page, "#rings", "5 of 5");
+    expect(await page.innerText("#step-text")).not.toContain("Watch");
+    expect(await page.innerText("#curves")).toContain("Not measured in this run: detected,");
+    expect(await page.innerText("main")).not.toMatch(/no value| --[a-z]/);
+    await page.click("#step-reset");
+    await expectText(page, "#rings", "of 20");
+    expect(await page.innerText("#step-text")).toContain("Watch one robot crash");
+    expect(await page.isVisible("#step-reset")).toBe(false);
+    expect(errors).toEqual([]);
+  });
+
+  it("removes the advice about flags from notes, warnings and errors", async () => {
+    const { page } = await open("protocol=cyclon");
+    for (const [settings, text] of [
+      ["protocol=cyclon", /so nothing is sampled$/m],
+      ["protocol=rumor&delayMs=100", "in its paper's model."],
+      ["protocol=gossipsub&protocol.joinMs=9000", "; lower joinMs."],
+      ["protocol=plumtree&protocol.graftAfterMs=9000&words=3&loss=30&topology=grid", "under way"],
+    ] as const) {
+      await page.evaluate(`location.hash = "${settings}"`);
+      await eventually(async () => (await page.innerText("main")).split(text).length > 1);
+      expect(await page.innerText("main")).not.toMatch(/--[a-z]/);
+    }
+    await page.evaluate(`location.hash = "${EDITING}"`);
+    await runDraft(
+      page,
+      `export default { promisesConvergence: false, upkeep: ["ping"], start: (robot) => ({
+        onTick: () => robot.send(robot.neighbors[0], "ping"), isIdle: () => true }) };`,
+    );
+    await expectText(page, "#problem", /upkeep needs a stream of words( \(push_sum.ts:2\))?\.$/);
   });
 
   it("gives each compared run its own color and command", LONG, async () => {
@@ -475,16 +543,11 @@ describe("playground editor", () => {
     expect(errors).toEqual([]);
   });
 
-  it("keeps gossipsub's stream for the next protocol only if the user has set it", async () => {
-    const { page } = await open("protocol=gossipsub&isEditing=true");
-    await expectText(page, "#publishEveryMs-shown", "100 ms");
+  it("choosing a protocol keeps the editor open, and replaces the other settings with its example", async () => {
+    const { page } = await open("protocol=gossipsub&isEditing=true&publishEveryMs=200&loss=10");
     await page.selectOption("#protocol", "flood");
-    await expectText(page, "#command", "flood.ts");
-    expect(await page.textContent("#command")).not.toContain("--publish-every");
-    await page.selectOption("#protocol", "gossipsub");
-    await page.fill("#publishEveryMs", "200");
-    await page.selectOption("#protocol", "flood");
-    await expectText(page, "#command", /flood.ts.*--publish-every 200ms/);
+    await expectText(page, "#command", /flood.ts.*--topology grid/);
+    expect(await page.textContent("#command")).not.toMatch(/--publish-every|--loss/);
   });
 
   it("gives a wrapper of gossipsub a stream, for as long as it is the draft", async () => {

@@ -5,7 +5,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
-import { LESSON } from "../../../lab/playground/lesson.ts";
+import { LESSON, withFittingLesson } from "../../../lab/playground/lesson.ts";
 import {
   toFragment,
   DEFAULT_SETTINGS,
@@ -94,7 +94,9 @@ describe("protocols and topologies", () => {
   });
 
   it("drops the lesson and the settings of anti-entropy for another protocol", () => {
-    const settings = parseFragment("lesson=2&exchange=all&fanout=3&protocol=flood");
+    const settings = withFittingLesson(
+      parseFragment("lesson=2&exchange=all&fanout=3&protocol=flood"),
+    );
     expect(settings).toEqual({ ...DEFAULT_SETTINGS, protocol: "flood" });
     expect(planOf(settings).commands.simulated).not.toMatch(/exchange|fanout/);
   });

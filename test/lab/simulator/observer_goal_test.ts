@@ -247,7 +247,7 @@ describe("an observer of words that exist at time zero", () => {
     expect(run(protocol).outcome.result).not.toHaveProperty("measurements");
     expect(run(protocol, { words: 1 }).outcome.result).toHaveProperty("measurements");
     const { stdout } = await hearsayInProcess(["sim", "--protocol", protocol]);
-    expect(stdout).toContain("to measure their spread too, add --words 1");
+    expect(stdout).toContain("promisesConvergence, or add --words 1");
   });
 
   test.for(["{}", "{ done: round > 2 }"])("leaves a promise checked if it returns %s", (result) => {
