@@ -8,7 +8,13 @@ import { element, find } from "../../ui/web/client/dom.ts";
 import { showSlider } from "../../ui/web/client/fault_controls.ts";
 import { exampleSettings } from "./examples.ts";
 import { type ControlId, isRevealed } from "./lesson.ts";
-import { hasEffect, isEditable, publishEveryMsOf, type Settings } from "./settings.ts";
+import {
+  hasEffect,
+  isEditable,
+  OWN_PROTOCOL,
+  publishEveryMsOf,
+  type Settings,
+} from "./settings.ts";
 
 /**
  * Cluster sizes selectable with the slider. A linear scale would make small clusters hard to
@@ -86,7 +92,7 @@ export function showControls(settings: Settings, protocol: ProtocolChoice | unde
     find("#publishEveryMs").setAttribute("aria-valuetext", "off");
   }
   const canEdit = isEditable(settings.protocol);
-  find("#edit").hidden = !canEdit;
+  find("#edit").hidden = !canEdit || settings.protocol === OWN_PROTOCOL;
   find("#edit").textContent = settings.isEditing ? "Close the editor" : "Edit the source";
   find("#not-editable").hidden = canEdit;
   showParameters(settings.parameters, canEdit ? protocol?.parameters : {});

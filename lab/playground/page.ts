@@ -11,11 +11,12 @@ import {
   fileNameOf,
   isEditable,
   LIMITS,
+  OWN_PROTOCOL,
+  PROTOCOLS,
   PUBLISH_STEP_MS,
   ROUND_S,
   TOPOLOGIES,
 } from "./settings.ts";
-import { PROTOCOL_NAMES } from "../../robots/protocols/choice.ts";
 
 /**
  * Returns the playground's HTML.
@@ -56,8 +57,9 @@ export function playgroundPage(script: string, simulator: string): string {
 
 /** Returns the source of each editable protocol, with the import that a user's file would have. */
 export function protocolSources(): Record<string, string> {
-  const entries = PROTOCOL_NAMES.filter(isEditable).map((name) => {
-    const file = new URL(`../../robots/protocols/${fileNameOf(name)}`, import.meta.url);
+  const entries = PROTOCOLS.filter(isEditable).map((name) => {
+    const directory = name === OWN_PROTOCOL ? "docs/examples" : "robots/protocols";
+    const file = new URL(`../../${directory}/${fileNameOf(name)}`, import.meta.url);
     const text = readFileSync(file, "utf8").replaceAll("\r\n", "\n");
     return [name, text.replace('"./types.ts"', '"hearsay/protocol"')] as const;
   });
@@ -69,7 +71,12 @@ function setting(name: keyof typeof LIMITS, label: string, step = 1): string {
 }
 
 function menu(id: string, label: string, values: readonly string[]): string {
-  const options = values.map((value) => `<option>${value}</option>`).join("");
+  const options = values
+    .map(
+      (value) =>
+        `<option value="${value}">${value === OWN_PROTOCOL ? "write your own" : value}</option>`,
+    )
+    .join("");
   return `<label class="slider">${label}<select id="${id}">${options}</select></label>`;
 }
 
@@ -85,8 +92,8 @@ const PANEL = markup(`<div class="panel">
 <section class="settings" aria-label="Settings">
 ${menu("topology", "Topology", TOPOLOGIES)}
 ${setting("children", "Children per robot")}${setting("degree", "Degree")}${setting("rewire", "Rewiring probability", 0.01)}${setting("links", "Links per new robot")}
-${menu("protocol", "Protocol", PROTOCOL_NAMES)}
-<div class="advanced"><button type="button" id="edit"></button><p id="not-editable" class="hint">Choose another protocol to edit its source. Anti-entropy is part of the engine.</p></div>
+${menu("protocol", "Protocol", PROTOCOLS)}
+<div class="advanced"><button type="button" id="edit"></button><p id="not-editable" class="hint">Anti-entropy is part of the engine. Choose another protocol to edit it, or write your own.</p></div>
 <div id="parameters" class="advanced" role="group" aria-label="Parameters of the protocol"></div>
 <label class="slider">Exchange<select id="exchange"><option value="push">push</option><option value="pull">pull</option><option value="push-pull">push-pull</option><option value="all">all three, side by side</option></select></label>
 ${setting("fanout", "Fanout")}

@@ -19,6 +19,11 @@ import {
   PROTOCOL_NAMES,
 } from "../../robots/protocols/choice.ts";
 
+/** The menu's entry for a protocol that the user writes. It exists only in the editor. */
+export const OWN_PROTOCOL = "my-protocol";
+
+export const PROTOCOLS: readonly string[] = [...PROTOCOL_NAMES, OWN_PROTOCOL];
+
 export const TOPOLOGIES = TOPOLOGY_NAMES as readonly Settings["topology"][];
 
 /** The defaults of the settings that only some topologies have as parameters. */
@@ -49,7 +54,7 @@ export interface Settings extends Readonly<typeof PARAMETER_DEFAULTS> {
   readonly seed: string;
   readonly robots: number;
   readonly words: number;
-  /** The name of a built-in protocol. */
+  /** The name of a built-in protocol, or {@linkcode OWN_PROTOCOL}. */
   readonly protocol: string;
   /** Whether the editor is open. Its text then runs instead of the built-in protocol. */
   readonly isEditing: boolean;
@@ -174,12 +179,12 @@ export function publishEveryMsOf(settings: Settings, choice?: ProtocolChoice): n
   return settings.publishEveryMs || (needsStream({ name }) ? PUBLISH_STEP_MS : 0);
 }
 
-/** Checks whether a built-in protocol is written as a protocol file. Only anti-entropy is not. */
+/** Checks whether a protocol is written as a protocol file. Only anti-entropy is not. */
 export function isEditable(protocol: string): boolean {
   return protocol !== DEFAULT_PROTOCOL.name;
 }
 
-/** Returns the name of a protocol's file, both in robots/protocols/ and as a download. */
+/** Returns the name of a protocol's file, both in the source tree and as a download. */
 export function fileNameOf(protocol: string): string {
   return `${protocol.replaceAll("-", "_")}.ts`;
 }
@@ -258,7 +263,7 @@ export function parseFragment(fragment: string): Settings {
   const robots = number("robots");
   const faults = [...params].flatMap(([name, value]) => parseFault(name, value, robots) ?? []);
   const protocol =
-    PROTOCOL_NAMES.find((each) => each === params.get("protocol")) ?? DEFAULT_PROTOCOL.name;
+    PROTOCOLS.find((each) => each === params.get("protocol")) ?? DEFAULT_PROTOCOL.name;
   const topology = TOPOLOGIES.find((each) => each === params.get("topology")) ?? "complete";
   const parameters = [...params]
     .filter(([name, value]) => name.startsWith(PARAMETER_PREFIX) && value !== "")
@@ -270,7 +275,7 @@ export function parseFragment(fragment: string): Settings {
     protocol,
     topology,
     exchange: exchange ?? DEFAULT_SETTINGS.exchange,
-    isEditing: params.get("isEditing") === "true",
+    isEditing: params.get("isEditing") === "true" || protocol === OWN_PROTOCOL,
     parameters: Object.fromEntries(parameters),
     faults: faults.slice(0, FAULTS_MAX),
   };

@@ -7,9 +7,13 @@ import { expect, it, onTestFinished, vi } from "vitest";
 import { compileDraft } from "../../../lab/playground/compile_draft.ts";
 import { protocolSources } from "../../../lab/playground/page.ts";
 import { planOf, protocolOf } from "../../../lab/playground/plan.ts";
-import { parseFragment } from "../../../lab/playground/settings.ts";
+import { isEditable, parseFragment } from "../../../lab/playground/settings.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
-import { chooseProtocol, type ProtocolModule } from "../../../robots/protocols/choice.ts";
+import {
+  chooseProtocol,
+  PROTOCOL_NAMES,
+  type ProtocolModule,
+} from "../../../robots/protocols/choice.ts";
 import { compileProtocol } from "../../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../../robots/protocols/read_file.ts";
 
@@ -27,7 +31,7 @@ function loadersOf(line: string): (() => unknown)[] {
   );
 }
 
-it.each(Object.keys(protocolSources()))(
+it.each(PROTOCOL_NAMES.filter(isEditable))(
   "the source of %s has the built-in's trace, as a draft and as a file",
   (name) => {
     const settings = parseFragment(

@@ -367,10 +367,10 @@ describe("playground", () => {
         await page.evaluate("back.click()");
         await page.keyboard.press("End");
         await page.evaluate("new Promise(requestAnimationFrame)");
-        // On a phone, the fault buttons may need scrolling.
+        // On a phone, the fault buttons and the secret may need scrolling.
         const obscured = await page.evaluate<string[]>(FIND_OBSCURED);
         expect(
-          obscured.filter((each) => !/id="(cut|kill)"/.test(each)),
+          obscured.filter((each) => !/id="(cut|kill|secret-words)"/.test(each)),
           protocol,
         ).toEqual([]);
         expect(await page.innerText("#step-text")).toContain("Watch");
@@ -487,6 +487,20 @@ describe("playground editor", () => {
       await expectAccessible(page);
     }
     await expectFitsWithWideFont(page);
+    expect(errors).toEqual([]);
+  });
+
+  it("opens a template for the user's own protocol, and keeps its draft while another is chosen", async () => {
+    const { page, errors } = await open("");
+    await page.click("#step-skip");
+    await page.selectOption("#protocol", { label: "write your own" });
+    await expectText(page, "#result", /^(10|0) of 10 robots prefer tea/);
+    await runDraft(page, SOURCES["my-protocol"]!.replaceAll("coffee", "cocoa"));
+    await expectText(page, ".player", "cocoa");
+    await expectDownloadRepeats(page);
+    await page.selectOption("#protocol", "anti-entropy");
+    await page.selectOption("#protocol", { label: "write your own" });
+    await expectText(page, ".cm-content", "cocoa");
     expect(errors).toEqual([]);
   });
 
