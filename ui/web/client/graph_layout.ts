@@ -73,12 +73,7 @@ export class OverlayLayout {
       neighbors[a]!.push(b);
       neighbors[b]!.push(a);
     }
-    // The guess gives some robots the same position, from which they would repel each other violently.
-    if (isJump)
-      points = guessPoints(neighbors).map(({ x, y }, i) => ({
-        x: x + (EDGE_LENGTH / 3) * Math.cos(i),
-        y: y + (EDGE_LENGTH / 3) * Math.sin(i),
-      }));
+    if (isJump) points = guessPoints(neighbors).map(roundOff);
     const gravityOf = (_: unknown, i: number): number =>
       neighbors[i]!.length > 0 ? GRAVITY : LONE_GRAVITY;
     const simulation = createSimulation(points, links)
@@ -219,6 +214,12 @@ function guessPoints(neighbors: Neighbors): Point[] {
     x: ((west[i]! - east[i]!) * EDGE_LENGTH) / 2,
     y: ((north[i]! - south[i]!) * EDGE_LENGTH) / 2,
   }));
+}
+
+/** Turns the guess for a ring from a diamond into a circle, and separates robots with the same guess. */
+function roundOff({ x, y }: Point, robot: number): Point {
+  const stretch = (Math.abs(x) + Math.abs(y)) / (Math.hypot(x, y) || 1);
+  return { x: x * stretch + Math.cos(robot), y: y * stretch + Math.sin(robot) };
 }
 
 function hopsFrom(neighbors: Neighbors, start: number): number[] {
