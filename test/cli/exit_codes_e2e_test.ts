@@ -74,6 +74,7 @@ const ROWS: readonly (readonly [code: number, line: string])[] = [
   [2, `${CHECK} text.txt`],
   [2, `${CHECK} empty`],
   [2, "sim ./throws.mjs"],
+  [2, "sim --out result.csv"],
   [2, "sim --replay empty"],
   [2, "sim --report text.txt/page.html"],
   [2, "experiment --out text.txt/rows.csv"],

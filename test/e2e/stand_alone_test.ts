@@ -35,7 +35,7 @@ test("the robots and the lab work without the other systems and the development 
 
   const silent = "export default { promisesConvergence: true, start: () => ({ onMessage() {} }) };";
   writeFileSync(join(cwd, "silent.mjs"), silent);
-  const failing = ["--protocol", "silent.mjs", "--no-shrink", "--out", "failure.json"];
+  const failing = ["--protocol", "silent.mjs", "--no-shrink", "--save-failure", "failure.json"];
   await expect(run("sim", ...failing)).rejects.toMatchObject({ code: 1 });
   await expect(run("sim", "--replay", "failure.json")).rejects.toMatchObject({
     stdout: expect.stringContaining("trace matches the recording"),

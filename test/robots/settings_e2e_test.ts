@@ -127,7 +127,10 @@ function enterSampleDirectory(): string {
 
 /** Returns the scenario in the replay file that `hearsay sim ARGS` writes. */
 async function savedScenario(args: readonly string[]): Promise<object> {
-  const { code, stderr } = await sim([...args, "--no-shrink", "--out", "replay.json"], fake);
+  const { code, stderr } = await sim(
+    [...args, "--no-shrink", "--save-failure", "replay.json"],
+    fake,
+  );
   expect(code, stderr).toBe(1);
   return readReplay("replay.json", SCENARIO_REPLAY).scenario;
 }

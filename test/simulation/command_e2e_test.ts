@@ -38,7 +38,7 @@ test.each(["mesh", "chat"])(
   async (system) => {
     const out = `${enterTempDirectory()}/failure.json`;
     const args = [system, "--nodes", "3", "--fault-duration", "8s", "--json"];
-    const sweep = [...args, "--no-shrink", "--out", out, "--seeds"];
+    const sweep = [...args, "--no-shrink", "--save-failure", out, "--seeds"];
     const all = traceHashOf(await simulate([...sweep, "1..3", "--jobs", "1"]));
     expect(traceHashOf(await spawnScript([...sweep, "1..3", "--jobs", "2"]))).toBe(all);
     const second = traceHashOf(await simulate([...sweep, "2..2"]));
@@ -56,7 +56,7 @@ test("the mesh has the same trace in a sweep of another process and in a recordi
 test("shrinks a failing deployment to the steps that matter and replays it", async () => {
   enterTempDirectory();
   const found = await simulate(
-    ["mesh", "--seeds", "1..9", "--out", "failure.json"],
+    ["mesh", "--seeds", "1..9", "--save-failure", "failure.json"],
     VOLATILE_COUNTER,
   );
   expect(found.code).toBe(1);
@@ -106,7 +106,10 @@ test("keeps a crash rule that causes a failure, and replays it", async () => {
   const faults = planFile({ rules: [{ kind: "crash", everyMs: 500, downMs: 10 }] });
   const args = ["mesh", "--nodes", "1", "--fault-duration", "3s", "--faults", faults];
   // With this seed, no step of the deployment restarts the node.
-  const found = await simulate([...args, "--seed", "4", "--out", "failure.json"], VOLATILE_COUNTER);
+  const found = await simulate(
+    [...args, "--seed", "4", "--save-failure", "failure.json"],
+    VOLATILE_COUNTER,
+  );
   expect(found.stdout).toContain("1 node, 2 steps, 1 rule: durable");
   const replayed = await simulate(suggestedArgs("replay", found.stdout), VOLATILE_COUNTER);
   expect(replayed.stdout).toContain("trace matches the recording");

@@ -159,7 +159,7 @@ describe("hearsay sim failures", () => {
   test("with --json, prints the replay path to stdout and the replay command to stderr", async () => {
     enterTempDirectory();
     const out = "found.json";
-    const args = ["--seed", "5", ...scriptFlags({ failing: [5] }), "--json", "--out", out];
+    const args = ["--seed", "5", ...scriptFlags({ failing: [5] }), "--json", "--save-failure", out];
     const { code, stdout, stderr } = await sim(args, fake);
     expect(code).toBe(1);
     expect(JSON.parse(stdout)).toMatchObject({
@@ -179,7 +179,7 @@ describe("hearsay sim failures", () => {
       ...scriptFlags({ failing: [5] }),
       "--words=64",
       "--no-shrink",
-      "--out",
+      "--save-failure",
       "a.json",
     ];
     const { code } = await sim(args, fake);
@@ -219,7 +219,8 @@ describe("hearsay sim settings", () => {
   ] as const)(
     "given --jobs %i and %i bytes of memory, the thread count is %i",
     async ([jobs, memoryBytes, expected]) => {
-      const simulation = await checkRobotSweep(simCommand(), { ...FLAGS, jobs }, { memoryBytes });
+      const flags = { ...FLAGS, jobs, seeds: 10 };
+      const simulation = await checkRobotSweep(simCommand(), flags, { memoryBytes });
       expect(simulation.jobs).toBe(expected);
     },
   );

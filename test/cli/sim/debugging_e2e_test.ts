@@ -68,7 +68,7 @@ setTimeout(checkOut, 100);
     "    at exports.markPaid (node_modules/orders/index.js:1:37)",
     "    at Timeout.checkOut (app.ts:12:1)",
   ];
-  for (const args of ["test.mjs --out failure.json", "--replay failure.json"]) {
+  for (const args of ["test.mjs --save-failure failure.json", "--replay failure.json"]) {
     const { text } = await sim(args);
     expect(text).toContain("on app (app.ts:13)");
     expect(text.replaceAll(" [as _onTimeout]", "")).toContain(stack.join("\n"));
@@ -108,7 +108,7 @@ test("TypeScript without a loader is refused with the way to add one", async () 
 
 test("a debugger stops once in a replay, at the line of the original source", async () => {
   const { sim, options } = project({ ...TYPESCRIPT, "package.json": '{"type":"module"}' }, TSX);
-  await sim("test.ts --out failure.json");
+  await sim("test.ts --save-failure failure.json");
   const args = ["--inspect-wait=0", ...SIM, "--replay", "failure.json"];
   const child = spawn(process.execPath, args, options);
   onTestFinished(() => void child.kill("SIGKILL"));
@@ -141,7 +141,7 @@ test("a replay and a trace run the test once", async () => {
   const { sim, options } = project({
     "test.mjs": `export default () => { console.log("a run"); throw new Error("failed"); };`,
   });
-  await sim("test.mjs --out failure.json");
+  await sim("test.mjs --save-failure failure.json");
   for (const args of ["--replay failure.json", "test.mjs --trace"])
     expect((await sim(args)).text.match(/a run/g)).toHaveLength(1);
   let runCount = 0;
@@ -161,7 +161,7 @@ test("--timeout sets the limit on virtual time, and a replay keeps it", async ()
   const { sim } = project({ "test.mjs": "export default (sim) => sim.sleep(15 * 60_000);" });
   expect(await sim("test.mjs --timeout 16m")).toMatchObject({ code: 0 });
   expect(await sim("test.mjs --timeout 16m --trace")).toMatchObject({ code: 0 });
-  await sim("test.mjs --timeout 14m --out failure.json");
+  await sim("test.mjs --timeout 14m --save-failure failure.json");
   expect((await sim("--replay failure.json")).text).toMatch(/in 840,000 ms .* set --timeout/);
 });
 

@@ -76,7 +76,7 @@ test("replays an observer's violation in a run that has the file's default numbe
     `export default { parameters: { rounds: 3 }, start: () => ({ report: () => 0 }),
     observe: () => (_, round) => ({ violation: round === 3 && "too late" }) };`,
   );
-  await run("--protocol mine.js --out a.json");
+  await run("--protocol mine.js --save-failure a.json");
   const { code, stdout } = await run("--replay a.json");
   expect([code, stdout]).toEqual([1, expect.stringMatching(/too late[^]*trace matches/)]);
 });
@@ -95,7 +95,7 @@ describe("anti-entropy", () => {
 
   test("is refused in one line if a replay file has an invalid parameter", async () => {
     enterTempDirectory();
-    await run("--fanout 2 --deadline 1ms --no-shrink --out a.json");
+    await run("--fanout 2 --deadline 1ms --no-shrink --save-failure a.json");
     const replay = JSON.parse(readFileSync("a.json", "utf8"));
     replay.scenario.protocol.parameters.fanout = 0;
     writeFileSync("a.json", JSON.stringify(replay));
@@ -112,7 +112,7 @@ describe("anti-entropy", () => {
   ])("does not replace a file called %s", async (name, expected) => {
     writeProtocol(FLOOD);
     renameSync("mine.js", name);
-    await run(`--protocol ./${name} --robots 2 --loss 1 --no-shrink --out a.json`);
+    await run(`--protocol ./${name} --robots 2 --loss 1 --no-shrink --save-failure a.json`);
     const { stdout, stderr } = await run("--replay a.json");
     expect(stdout + stderr).toMatch(expected);
   });
@@ -176,7 +176,9 @@ describe("a broken promise of convergence", () => {
   test("in a stream is shrunk on the same network, and replays", async () => {
     writeProtocol(FLOOD);
     const stream = "--publish-every 50ms --words 8 --latency 20ms..30ms --bandwidth 1Mbit";
-    const found = await run(`--protocol mine.js ${stream} --swarm --seeds 5 --jobs 1 --out a.json`);
+    const found = await run(
+      `--protocol mine.js ${stream} --swarm --seeds 5 --jobs 1 --save-failure a.json`,
+    );
     expect(found.code).toBe(1);
     expect(found.stdout).toMatch(/smallest +2 robots, 1 word, 1 fault rule: .*gossip died out/);
     expect(JSON.parse(readFileSync("a.json", "utf8")).scenario).toMatchObject({

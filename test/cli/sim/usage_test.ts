@@ -9,6 +9,7 @@ describe("hearsay sim usage errors", () => {
     [["--trace", "--seeds", "1..3"], /cannot use --trace with --seeds/],
     [["--report", "a.html", "--seeds", "1..3"], /cannot use --report with --seeds/],
     [["--fault-duration", "10ms"], /cannot use --fault-duration without faults/],
+    [["--jobs", "2"], /cannot use --jobs 2 without --seeds/],
     [["--cool-down", "1s"], /cannot use --cool-down without --publish-every/],
     [["--publish-every", "1s", "--curve", "a.csv"], /needs a protocol with an observer/],
     [
@@ -28,7 +29,7 @@ describe("hearsay sim usage errors", () => {
       /1,000,000 robots with 64 words: about 2.2 GB of memory is needed, but only 1.0 GB is available/,
     ],
     [
-      ["--out", "/nowhere/a.json"],
+      ["--save-failure", "/nowhere/a.json"],
       /cannot write \/nowhere\/a.json: the parent directory does not exist$/,
     ],
   ];

@@ -221,7 +221,7 @@ describe("checkProtocol", () => {
     expect(unshrunk.failure).toMatchObject({ robots: 10, replay: undefined });
     expect(unshrunk.message).toContain("not shrunk: 10 robots");
     const args = /^repeat: .* (sim .*)/m.exec(unshrunk.message)![1]!.split(" ");
-    await hearsayInProcess([...args, "--out", "command.json"], { cwd });
+    await hearsayInProcess([...args, "--save-failure", "command.json"], { cwd });
     expect(readFileSync(out, "utf8")).toBe(readFileSync(join(cwd, "command.json"), "utf8"));
   });
 

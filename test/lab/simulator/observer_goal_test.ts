@@ -152,7 +152,9 @@ describe("an observer of a stream", () => {
     const cwd = tempDirectory();
     const protocol = observing("flood", '{ violation: known > 1.5 && "too much" }');
     const sim = (line: string) => hearsayInProcess(`sim ${line}`.split(" "), { cwd });
-    await sim(`--protocol ${protocol} --publish-every 100ms --words 3 --jobs 1 --out failure.json`);
+    await sim(
+      `--protocol ${protocol} --publish-every 100ms --words 3 --jobs 1 --save-failure failure.json`,
+    );
     const { code, stdout } = await sim("--replay failure.json");
     expect([code, stdout]).toEqual([1, expect.stringMatching(/extra=0.5:observeEvery=1\b/)]);
   });
