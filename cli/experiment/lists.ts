@@ -51,7 +51,7 @@ export function addListOptions(command: Command): ParsedLists {
 }
 
 /** Splits an option's text at the commas that separate its values. */
-function splitList(setting: NamedSetting, text: string): string[] {
+export function splitList(setting: NamedSetting, text: string): string[] {
   const path = withoutParameters(text);
   if (path.includes(",") && existsSync(path)) return [text];
   const values: string[] = [];

@@ -34,7 +34,7 @@ export type ImportedSource = { readonly path: string } & (
 );
 
 /** Every robot runs the top level of the file, so it must take far less than this. */
-const LOAD_TIMEOUT_MS = 5000;
+export const LOAD_TIMEOUT_MS = 5000;
 
 /**
  * The latest version of each JSON file on this thread. An experiment loads its protocol once for each
