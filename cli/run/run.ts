@@ -197,7 +197,6 @@ function readSwitchVariables(command: Command): void {
 }
 
 async function perform(flags: Flags, command: Command): Promise<void> {
-  const started = performance.now();
   const listen = pageAddress(flags, command);
   const { again = false, json = false, live } = flags;
   const given = pickSettings(flags, "real");
@@ -286,7 +285,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
         warnOnFrequentKills(options);
       },
     });
-    process.exitCode = await session.perform(started);
+    process.exitCode = await session.perform();
   } finally {
     await redis.stop();
   }

@@ -37,12 +37,14 @@ export function observedTable({ runs, totals: { observation } }: Tally, stream: 
   );
 }
 
-/** Returns a table with the last values and the curves of one run. It has no lines without a round. */
+/** Returns a table with the last values and the curves of one run. It omits names that never had a value. */
 export function curveTable(
   curve: readonly ObservedRound[],
   stream: Output,
-  names: readonly string[] = namesOf(curve),
+  order: readonly string[] = namesOf(curve),
 ): string[] {
+  const withValue = new Set(namesOf(curve));
+  const names = order.filter((name) => withValue.has(name));
   const space = { glyphs: glyphsOf(process.env), columns: columnsOf(stream) };
   const isColored = hasColor(stream, process.env);
   return observationLines({ names, curve }, space).map((line) => renderLine(line, isColored));

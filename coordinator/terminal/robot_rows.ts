@@ -31,6 +31,8 @@ export interface TableSpace {
   readonly columns: number;
   readonly lines: number;
   readonly glyphs: Glyphs;
+  /** Whether the run is over, so that the bars matter more than the other columns. @default false */
+  readonly isLast?: boolean;
 }
 
 const NAME_COLUMNS_MAX = "r9900001-r10000000".length;
@@ -73,6 +75,13 @@ export function robotLines(rows: readonly RobotRow[], space: TableSpace): Termin
   const layout = layoutOf(rows, space);
   const titles = titleLine(layout);
   if (rows.length + 1 <= space.lines) return [titles, ...rows.map((row) => rowLine(row, layout))];
+  const halfColumns = Math.floor(space.columns / 2);
+  const barColumns = Math.min(
+    BAR_COLUMNS_MAX,
+    halfColumns - layout.name - "   100%".length - MARK_COLUMNS,
+  );
+  if (space.isLast && rows.length <= 2 * space.lines && barColumns >= BAR_COLUMNS_MIN)
+    return pairedLines(rows, { ...layout, bar: barColumns });
   const visible = leastAdvanced(rows, Math.max(0, space.lines - 2));
   const hidden = rows.filter((row) => !visible.has(row));
   const complete = hidden.filter(isComplete).length;
@@ -83,6 +92,16 @@ export function robotLines(rows: readonly RobotRow[], space: TableSpace): Termin
     ...rows.filter((row) => visible.has(row)).map((row) => rowLine(row, layout)),
     [span(rest, "dim")],
   ];
+}
+
+/** Renders only the bars and the marks, in two columns. */
+function pairedLines(rows: readonly RobotRow[], layout: Layout): TerminalLine[] {
+  const cells = rows.map((row) => {
+    const { text, style } = mark(row, layout.glyphs);
+    return [...barSpans(row, layout), span(padText(text, MARK_COLUMNS), style)];
+  });
+  const height = Math.ceil(rows.length / 2);
+  return cells.slice(0, height).map((cell, i) => [...cell, ...(cells[height + i] ?? [])]);
 }
 
 /** Renders the table of a run that has no winner. If not all rows fit, those that need attention stay. */
@@ -200,19 +219,24 @@ function processTitles({ inbox, host }: Layout): string[] {
 }
 
 function rowLine(row: RobotRow, layout: Layout): TerminalLine {
-  const { glyphs } = layout;
-  const { filled, left } = bar(progress(row), layout.bar, glyphs);
+  const words = `${row.known}/${row.total}`.padStart(layout.words);
+  return [
+    ...barSpans(row, layout),
+    span(`  ${words}`, "dim"),
+    ...processSpans(row, layout),
+    mark(row, layout.glyphs),
+  ];
+}
+
+function barSpans(row: RobotRow, layout: Layout): TextSpan[] {
+  const { filled, left } = bar(progress(row), layout.bar, layout.glyphs);
   const complete = isComplete(row);
   const percent = `${Math.floor(progress(row) * 100)}%`.padStart(5);
-  const words = `${row.known}/${row.total}`.padStart(layout.words);
   return [
     nameSpan(row, layout),
     span(filled, complete ? "green" : "cyan"),
     span(left, "gray"),
     span(percent, complete ? "green" : undefined),
-    span(`  ${words}`, "dim"),
-    ...processSpans(row, layout),
-    mark(row, glyphs),
   ];
 }
 

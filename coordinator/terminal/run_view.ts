@@ -72,12 +72,12 @@ export interface RunOutcome {
   readonly directory: string;
   /** Whether report.html could not be written to `directory`. @default false */
   readonly isReportMissing?: boolean;
-  /** Whether the curve.csv of an observed run could not be written. @default false */
-  readonly isCurveMissing?: boolean;
   /** Whether any robot ran on a host other than the coordinator's. */
   readonly hasRemoteRobots: boolean;
-  /** Description and count of each fault that fired and is not in `result.messages`. @default none */
-  readonly processFaults?: readonly (readonly [rule: string, count: number])[];
+  /** A phrase for each fault that fired and is not in `result.messages`. @default none */
+  readonly processFaults?: readonly string[];
+  /** Number of the lost messages whose recipient had crashed for good. @default 0 */
+  readonly sentToCrashed?: number;
   /** Descriptions of the fault rules that never fired. */
   readonly neverFired: readonly string[];
   /** Warnings that robots and hosts reported. */

@@ -24,6 +24,9 @@ const FRAME_MS = 100;
 /** Height to assume if the terminal does not report its size. */
 const ROWS_DEFAULT = 24;
 
+/** Height of a plain run's summary, including the blank line above it. */
+const SUMMARY_LINES = 9;
+
 export interface TerminalViewOptions {
   readonly glyphs: Glyphs;
   readonly color: boolean;
@@ -101,8 +104,8 @@ export class TerminalView implements RunDisplay {
     const lines = frame(view, {
       // Leave the last column empty, because some terminals wrap a full line.
       columns: columns - 1,
-      // Reserve the last line for the cursor.
-      lines: rows - 1,
+      // Reserve the last line for the cursor, and room for the summary below the last frame.
+      lines: (isLast ? Math.min(rows, Math.max(rows, ROWS_DEFAULT) - SUMMARY_LINES) : rows) - 1,
       nowMs,
       trail: this.#trail.samples,
       glyphs,

@@ -11,6 +11,7 @@ import {
   type Rule,
   RULE_DEFINITIONS,
 } from "./plan.ts";
+import { formatThousands, pluralize } from "../format.ts";
 import { duration, list } from "./format.ts";
 
 /**
@@ -39,6 +40,13 @@ export function describeFaults({ rules }: FaultPlan, killEveryMs?: number): stri
 /** Describes `--kill-every` in a real run. */
 export function describeRandomKills(everyMs: number): string {
   return `kill a robot every ${duration(everyMs)}`;
+}
+
+/** Says how often a fault has fired. A permanent crash fires once for each of its victims. */
+export function describeFired(count: number, isPermanentCrash: boolean): string {
+  return isPermanentCrash
+    ? `${formatThousands(count)} crashed`
+    : `fired ${pluralize(count, "time")}`;
 }
 
 function links({ from, to }: Links): string {

@@ -52,6 +52,15 @@ export function describeObservedAnswer(
   );
 }
 
+/** Checks whether {@linkcode describeAnswer} says all there is to say about convergence. */
+export function answersConvergence({
+  observation,
+  measurements,
+  diedOut,
+}: Omit<AnsweredRun, "ending">): boolean {
+  return observation === undefined && Boolean(measurements?.all) !== Boolean(diedOut);
+}
+
 /** Says how much of a stream has arrived, and how fast. */
 export function describeStreamAnswer(
   deliveries: Pick<DeliveryMeasurements, "delivered" | "isCutOff" | "p50Ms" | "survivors">,
@@ -78,7 +87,7 @@ function describeSpread(
   const everyone = countRobots(survivors, robots);
   const some = (count: number): string => `${formatThousands(count)} of ${everyone}`;
   if (diedOut?.components)
-    return `Crashes split the graph, and ${some(diedOut.robotsComplete)} have the secret`;
+    return `Crashes split the graph into ${diedOut.components} parts: ${some(diedOut.robotsComplete)} have the secret`;
   if (diedOut && diedOut.robotsComplete < survivors)
     return `Gossip died out when ${some(diedOut.robotsComplete)} had the secret`;
   const subject = residue > 0 ? some(Math.round(survivors * (1 - residue))) : everyone;

@@ -280,9 +280,8 @@ export function* decodeReceipts(
 
 /** Describes the schedule of a stream in one phrase. */
 export function describeStream(stream: WordStream, wordCount: number): string {
-  const warmUp =
-    stream.warmUpMs > 0 ? ` after a warm-up of ${formatDuration(stream.warmUpMs)}` : "";
-  return `${pluralize(wordCount, "word")}, one every ${formatDuration(stream.everyMs)}${warmUp}, and a cool-down of ${formatDuration(stream.coolDownMs)}`;
+  const warmUp = stream.warmUpMs > 0 ? `, warm-up ${formatDuration(stream.warmUpMs)}` : "";
+  return `${pluralize(wordCount, "word")}, one every ${formatDuration(stream.everyMs)}${warmUp}, cool-down ${formatDuration(stream.coolDownMs)}`;
 }
 
 /** Returns a note if no message of a stream carried a word. After an early end, none may have been due. */

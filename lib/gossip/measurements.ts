@@ -297,13 +297,16 @@ export function measurementTable(measurements: GossipMeasurements): string[][] {
   return [["robots", ...titles], ...rows];
 }
 
-/** Says when a milestone was reached: `after 2.60 rounds (262 ms)`, or `after 262 ms` without ticks. */
+/**
+ * Says when a milestone was reached: `after 2.60 rounds (262 ms)`. It is `after 262 ms` if the protocol
+ * has no ticks, or got there without them.
+ */
 export function describeReading(
   reading: Reading | null,
   { hasTicks }: Pick<GossipMeasurements, "hasTicks">,
 ): string {
   if (reading === null) return "not reached";
-  if (!hasTicks) return `after ${formatDuration(reading.timeMs)}`;
+  if (!hasRounds(reading, { hasTicks })) return `after ${formatDuration(reading.timeMs)}`;
   return `after ${formatRounds(reading.rounds)} rounds (${formatDuration(reading.timeMs)})`;
 }
 
@@ -318,16 +321,26 @@ export function describeNonconvergence({ residue }: GossipMeasurements, ending?:
   return `not before the run ended${ending === "timed-out" ? "; --timeout gives it more time" : ""}`;
 }
 
-/** Returns a summary's phrases for the milestones before convergence, and for the residue. */
+/**
+ * Returns a summary's line for the milestones before convergence, and another if there is a residue.
+ *
+ * @param remarkOn Returns a text to put after a milestone that was reached.
+ */
 export function describeCoverage<R extends Reading>(
   measurements: GossipMeasurements & Record<Milestone, R | null>,
   robots: number,
-  describe: (reading: R | null) => string = (reading) => describeReading(reading, measurements),
+  remarkOn: (reading: R) => string = () => "",
 ): string[] {
-  const milestones = (["p50", "p90", "p99"] as const).map(
-    (name) => `${MILESTONES[name]}% ${describe(measurements[name])}`,
-  );
-  return [...milestones, describeResidue(measurements, robots)];
+  const { p50, residue } = measurements;
+  const milestones = (["p50", "p90", "p99"] as const).map((name) => {
+    const reading = measurements[name];
+    if (reading === null) return `${MILESTONES[name]}% not reached`;
+    const moment = hasRounds(p50!, measurements)
+      ? formatRounds(reading.rounds) + (name === "p50" ? " rounds" : "")
+      : formatDuration(reading.timeMs);
+    return `${MILESTONES[name]}% after ${moment}${remarkOn(reading)}`;
+  });
+  return [milestones.join(", "), ...(residue > 0 ? [describeResidue(measurements, robots)] : [])];
 }
 
 /**
@@ -342,7 +355,9 @@ export function describeCosts(
   if (gossip.promisesConvergence && all)
     return `${formatCosts(all)} to converge${gossip.hasStopped ? `; ${total}` : ""}`;
   if (gossip.hasStopped) return total;
-  const period = hasTicks ? `${formatRounds(end.rounds)} rounds` : formatDuration(end.timeMs);
+  const period = hasRounds(end, { hasTicks })
+    ? `${formatRounds(end.rounds)} rounds`
+    : formatDuration(end.timeMs);
   return `${formatCosts(end)} in the first ${period}`;
 }
 
@@ -422,9 +437,16 @@ export function describeOverload(
   return symptoms.join(", and ") || undefined;
 }
 
-/** Describes the work per robot in a run that has no winner. */
+/** Describes the cost per robot in a run that has no winner. */
 export function describeObservedCosts(totals: Reading): string {
-  return `${formatRounds(totals.rounds)} ticks, ${formatCost(totals, "messagesPerRobot")} messages, ${formatCost(totals, "bytesPerRobot")} bytes`;
+  return `${formatCost(totals, "messagesPerRobot")} messages, ${formatCost(totals, "bytesPerRobot")} bytes`;
+}
+
+function hasRounds(
+  { rounds }: Reading,
+  { hasTicks }: Pick<GossipMeasurements, "hasTicks">,
+): boolean {
+  return hasTicks && formatRounds(rounds) !== formatRounds(0);
 }
 
 function formatCosts(reading: Reading): string {

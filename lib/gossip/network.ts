@@ -66,7 +66,7 @@ export const UPLOAD_FULL = "the upload queue was full";
 export const SENDER_CRASHED = "the sender crashed before it had left the upload queue";
 
 /** The description of a real run without `--latency`. */
-export const NO_LATENCY = "no added latency";
+const REDIS_LATENCY = "the latency of Redis";
 
 /** The bounds from which each link draws its latency once. All links are equal if the bounds are. */
 export interface LatencyRange {
@@ -377,7 +377,7 @@ export function bandwidthArgument(mbitPerSec: number): string {
 export function describeNetwork(
   { latency, mbitPerSec }: NetworkSettings = {},
   robots: number,
-  defaultLatency: string = NO_LATENCY,
+  defaultLatency: string = REDIS_LATENCY,
 ): string[] {
   return [
     latency ? describeLatency(latency, robots) : defaultLatency,

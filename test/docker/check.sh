@@ -52,8 +52,12 @@ start_jobs() { # Prints the data of the completed start jobs.
 }
 has_jobs() { [ "$(start_jobs | grep -c "$2")" -ge "$1" ]; }
 count_hosts() { redis hvals 'hearsay:{demo}:roster' | grep -o '"host":"[^"]*"' | sort -u | wc -l; }
-expect_winner() { [ "$(grep -c "reconstructed the secret" "$log")" = 1 ] || fail "not exactly one winner"; }
-expect_robots() { grep -Eq "robots +$1" "$log" || fail "the summary does not match: $1"; }
+expect_winner() { [ "$(grep -Ec "the secret.*; r[0-9]+ won" "$log")" = 1 ] || fail "not exactly one winner"; }
+expect_robots() { # Expects a summary of $1 robots, all of which started. With $2, none may have restarted.
+  grep -Eq "setup +$1 robot" "$log" || fail "the run did not have $1 robots"
+  ! grep -E " {3}robots {5}.*(started${2:+|restart})" "$log" || fail "the summary lists trouble with the robots"
+}
+expect_complete() { grep -q "All $1 robots reconstructed" "$log" || fail "not all $1 robots are complete"; }
 win() { # Runs `up` and expects a winner. $1 names the step; further arguments go to `up`.
   step "$1"
   compose up "${@:2}" 2>&1 | tee "$log"
@@ -66,8 +70,8 @@ finish() { # Waits for a detached run and expects a winner.
 }
 copy_results() { # Runs the commands that the summary printed, and checks the copy. $1 is the input, if any.
   local command
-  if command=$(grep -o 'docker compose create .*' "$log"); then $command; fi
-  command=$(grep -o 'docker compose .*cp robot:.* \.' "$log") || fail "no copy command"
+  if command=$(grep -o 'docker compose create [^&]*' "$log"); then $command; fi
+  command=$(grep -o 'docker compose [^&]*cp robot:.* \.' "$log") || fail "no copy command"
   $command
   local directory=${command##*/}
   mv "${directory% .}" "$scratch/copy"
@@ -89,7 +93,8 @@ clean_up() {
 basics() {
   docker image rm --force hearsay:0.1.0 2>/dev/null || true
   win "first up, including the build"
-  expect_robots "10 configured.* 10 started.* 0 restarts"
+  expect_robots 10 steady
+  grep -q "10 hosts, 1 robot each" "$log" || fail "the summary does not count the containers"
   grep -q "(demonstration faults)" "$log" || fail "the summary does not name the demonstration faults"
   [ "$(redis hget 'hearsay:{demo}:run' absent)" = "[]" ] || fail "the robots did not start together"
   copy_results
@@ -156,7 +161,7 @@ supervision() {
   hearsay status demo
   hearsay faults demo heal
   finish
-  expect_robots "6 configured.* 6 started"
+  expect_robots 6
 
   step "an additional container adds a robot"
   compose down
@@ -237,7 +242,7 @@ robots_only() {
   eventually redis ping
   [ "$(redis set mine kept 2>&1)" = OK ] || fail "redis-cli does not work without a password"
   win "up of only the robots" --scale robot=5 robot
-  expect_robots "5 configured"
+  expect_robots 5
   copy_results
 
   step "a minute later, Redis still has each robot's messages"
@@ -256,7 +261,7 @@ robots_only() {
   step "naming both services shows the result too"
   compose down
   compose up --scale robot=2 redis robot >"$log" 2>&1 &
-  eventually grep "Copy the results" "$log"
+  eventually grep "copy the results" "$log"
   compose stop
   wait $!
   expect_winner
@@ -265,15 +270,15 @@ robots_only() {
 protocol() {
   export HEARSAY_WORDS=1 HEARSAY_COPIES=1 HEARSAY_WAIT_FOR_ALL=1
   HEARSAY_PROTOCOL=flood HEARSAY_TOPOLOGY=ring win "a built-in protocol on a ring" --scale robot=4
-  grep -Eq "messages +5 sent" "$log" || fail "flooding did not send 2E - n + 1 messages"
+  grep -Eq "messages +5 flood" "$log" || fail "flooding did not send 2E - n + 1 messages"
 
   cp test/e2e/protocols/relay.ts "$scratch/relay.ts"
   printf '0 1\n1 2\n2 3\n3 4\n' >"$scratch/edges.txt"
   chmod a+r "$scratch/relay.ts" "$scratch/edges.txt"
   export HEARSAY_PROTOCOL_FILE=$scratch/relay.ts HEARSAY_TOPOLOGY_FILE=$scratch/edges.txt
   HEARSAY_PROTOCOL=:repeats=2 win "a protocol file with a parameter, on an edge list" --scale robot=3
-  expect_robots "5 configured.* 5 started.* 5 complete"
-  grep -Eq "by name +8 relay" "$log" || fail "the robots did not run the file"
+  expect_complete 5
+  grep -Eq "messages +8 relay" "$log" || fail "the robots did not run the file"
 
   step "a waiting container gets a replaced protocol file after the restart that the warning asks for"
   export HEARSAY_REDIS=redis://redis:6379
@@ -291,7 +296,7 @@ protocol() {
   unset HEARSAY_REDIS HEARSAY_PROTOCOL_FILE
   write_protocol_directory
   HEARSAY_PROTOCOL=main.mjs win "a directory, whose protocol imports a file, JSON and flood" --scale robot=3
-  grep -Eq "by name +4 renamed" "$log" || fail "the robots did not run the imports"
+  grep -Eq "messages +4 renamed" "$log" || fail "the robots did not run the imports"
 }
 
 write_protocol_directory() {
@@ -362,16 +367,16 @@ host_network() {
   for _ in 1 2 3; do "${run[@]}" --detach hearsay:0.1.0 robot demo --wait 10m; done
   "${run[@]}" hearsay:0.1.0 run --run demo --hosted 0 --robots 3 --copies 1 --timeout 5m | tee "$log"
   expect_winner
-  expect_robots "3 configured.* 3 started.* 0 restarts"
+  expect_robots 3 steady
 }
 
 scale() {
   for count in 1 4 15; do
     win "up with $count robot containers" --scale "robot=$count"
-    expect_robots "$count configured.* $count started.* 0 restarts"
+    expect_robots "$count" steady
   done
   HEARSAY_ROBOTS_PER_PROCESS=250 HEARSAY_WAIT_FOR_ALL=1 win "250 robots per container" --scale robot=2
-  expect_robots "500 configured.* 500 started.* 500 complete"
+  expect_complete 500
   HEARSAY_ROBOTS=12 HEARSAY_ROBOTS_PER_PROCESS=12 win "groups without --scale"
   [ "$(compose ps --all --quiet robot | wc -l)" = 1 ] || fail "Compose started a container per robot"
 }
@@ -424,9 +429,7 @@ two_machines() {
   step "both machines take part in a run"
   HEARSAY_ROBOTS=4 HEARSAY_COPIES=1 compose "${remote[@]}" up --scale robot=2 2>&1 | tee "$log"
   expect_winner
-  for container in $(compose -p hearsay-second ps --quiet robot); do
-    grep -q "${container:0:12} (1 robot)" "$log" || fail "the summary omits a host of the second machine"
-  done
+  grep -q "4 hosts, 1 robot each" "$log" || fail "the summary omits a host of the second machine"
   compose -p hearsay-second logs robot >"$log"
   grep -q robot-joined "$log" || fail "the second machine ran no robot"
   [ "$(compose port redis 6379)" = "$HEARSAY_REDIS_BIND:6379" ] || fail "Redis is not on the requested address"

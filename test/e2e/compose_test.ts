@@ -260,7 +260,7 @@ test("all robot services report a failed run, even if the first exit stops the o
   });
   const robots = [start("robot"), start("robot")];
   await Promise.race(robots.map(({ finished }) => finished));
-  expect(outputOf(robots)).toContain("Copy the results");
+  expect(outputOf(robots)).toContain("copy the results");
   for (const robot of robots) robot.process.kill("SIGTERM");
   expect(await finishAll(robots)).toMatchObject([{ code: 1 }, { code: 1 }]);
 });
@@ -420,14 +420,14 @@ it("the elected coordinator and its host share a protocol file", LONG, async () 
     HEARSAY_WAIT_FOR_ALL: "1",
   });
   const { stdout, stderr } = await start("robot").finished;
-  expect(stdout, stderr).toMatch(/reconstructed the secret[^]*by name +4 relay/);
+  expect(stdout, stderr).toMatch(/reconstructed the secret[^]*messages +4 relay/);
 });
 
 it("finds the main file in a protocol's directory", LONG, async () => {
   const variables = { HEARSAY_PROTOCOL_DIR: RENAMED, HEARSAY_PROTOCOL: "main.mjs" };
   const { start } = await createProject({ ...variables, HEARSAY_ROBOTS: "2", HEARSAY_LOSS: "0" });
   const { stdout, stderr } = await start("robot").finished;
-  expect(stdout, stderr).toMatch(/by name +\d+ renamed/);
+  expect(stdout, stderr).toMatch(/messages +\d+ renamed/);
 });
 
 it("tells the user to restart a container that has an outdated protocol file", async () => {

@@ -159,7 +159,7 @@ it(
 
     run.process.kill("SIGINT");
     expect((await run.finished).code).toBe(0);
-    expect(count("the run was stopped")).toBe(3);
+    expect(count(" Stopped")).toBe(3);
     expect(readdirSync(dir)).toHaveLength(3);
     expect(robotProcessesOf("control-again")).toEqual([]);
     await eventually(() => page.isDisabled("#again"));

@@ -67,7 +67,7 @@ test("the summary counts a robot that joined later and names the host that has t
   await unblockClaims(redisUrl(), run);
   const { stdout } = await running.finished;
   expect(stdout).toContain("secret.txt on host yonder");
-  expect(stdout).toMatch(/1 configured.* 2 started.* 2 complete/);
+  expect(stdout).toMatch(/robots +2 started/);
 });
 
 test("the results name the hosts that were waiting, and a late host says that it ran nothing", async () => {
@@ -114,4 +114,15 @@ test("a secret above 64 KiB is split into chunks by default", async () => {
   expect(await hearsay(["run", ...onSharedRedis(run, dir), ...args])).toMatchObject({ code: 0 });
   const { config } = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
   expect(config).toMatchObject({ chunkBytes: 4096, secret: { wordCount: 20 } });
+});
+
+test("messages to crashed robots are not listed as lost, and the crash counts its victims", async () => {
+  const args = "--robots 4 --robots-per-process 4 --protocol flood --words 1 --crash 0.5".split(
+    " ",
+  );
+  const directory = tempDirectory();
+  const { stdout } = await hearsay(["run", ...onSharedRedis(freshRun(), directory), ...args]);
+  // The source tells three robots, and the other survivor tells two.
+  expect(stdout).toMatch(/messages +5 flood\W+4 were sent to crashed robots\n/);
+  expect(stdout).toMatch(/faults +kill 50% of robots for good: 2 crashed\n/);
 });

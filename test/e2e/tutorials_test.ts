@@ -245,7 +245,7 @@ test("the example of each built-in protocol works", async () => {
     /^delivered +100%/m,
     /^error +\S+e-7 /m,
     /^dead_links +0 .* 0 to 2,\d+/m,
-    /the observer was done/,
+    /robots agree on/,
   ];
   for (const output of outputs)
     expect(await guide.start().finished).toMatchObject({

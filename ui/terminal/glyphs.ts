@@ -12,7 +12,6 @@ export interface Glyphs {
   readonly heights: readonly string[];
   readonly ellipsis: string;
   readonly separator: string;
-  readonly times: string;
   readonly good: string;
   readonly bad: string;
   readonly crown: string;
@@ -24,7 +23,6 @@ export const UNICODE: Glyphs = {
   heights: Array.from("▁▂▃▄▅▆▇█"),
   ellipsis: "…",
   separator: " · ",
-  times: "×",
   good: "✓",
   bad: "✗",
   crown: "♛",
@@ -36,7 +34,6 @@ export const ASCII: Glyphs = {
   heights: Array.from("_.-=+*#"),
   ellipsis: "~",
   separator: ", ",
-  times: "x",
   good: "+",
   bad: "!",
   crown: "*",

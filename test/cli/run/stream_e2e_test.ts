@@ -105,7 +105,7 @@ test("flooding on two hosts whose clocks differ by an hour has exact counts", as
   // No word can arrive before its latency has passed, give or take the error of the clocks.
   expect(coverageMs[0]).toBeGreaterThan(50);
 
-  expect(stdout).toContain("10 words, one every 100 ms after a warm-up of 500 ms");
+  expect(stdout).toContain("10 words, one every 100 ms, warm-up 500 ms");
   expect(stdout).toMatch(
     /delivered +100% \(30 of 30\)\n +latency +median .*\n +cost +2.00 duplicates/,
   );

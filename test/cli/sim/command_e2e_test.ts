@@ -25,14 +25,9 @@ describe("hearsay sim with one seed", () => {
       convergenceRoundsMax: 100,
     });
     expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
-    expect(stdout).toMatch(/^simulated {3}seed 7, 5 robots, 8 words in .+?: /);
-    expect(stdout).toContain(`trace       ${outcome.traceHash}\n`);
-    expect(stdout).toContain(
-      `messages    ${outcome.result!.messages.sent}, ${outcome.result!.payloadMessages} of which carried words\n`,
-    );
-    expect(stdout).toContain(`converged   after ${outcome.rounds!.toFixed(2)} rounds (`);
-    expect(stdout).toMatch(/^done .* while others were still learning \(not an error\)$/m);
-    expect(stdout).toContain("faults      none\n");
+    expect(stdout).toContain(`secret after ${outcome.rounds!.toFixed(2)} rounds (`);
+    expect(stdout).toContain(`simulated   seed 7, 5 robots, 8 words, trace ${outcome.traceHash}\n`);
+    expect(stdout).toContain(", no faults\n");
     expect(stdout).toContain("violations  none\n");
   });
 
@@ -116,7 +111,9 @@ describe("hearsay sim --seeds", () => {
   test("--swarm prints a table of fault kinds above the summary", async () => {
     const { stdout, stderr, code } = await sim(["--seeds", "1..100", "--swarm"], fake);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/^simulated {3}100 of 100 seeds \(1\.\.100\), 10 robots, 64 words in /m);
+    expect(stdout).toMatch(
+      /^simulated {3}100 of 100 seeds \(1\.\.100\), 10 robots, 64 words, trace /m,
+    );
     expect(stdout).toMatch(/^faults {6}kind +seeds +fired\n/);
     expect(stdout).toMatch(/^ {12}loss +\d+ +\d+\n/m);
     expect(stderr).toMatch(/^hearsay: note: these faults never fired: [a-z, -]+\n$/);
@@ -199,7 +196,7 @@ describe("hearsay sim failures", () => {
     const args = ["--seeds", "1..8", "--jobs", "1", ...scriptFlags({ dieAt: 7 })];
     const { code, stdout, stderr } = await sim(args, fake);
     expect(code).toBe(1);
-    expect(stdout).toMatch(/^simulated {3}6 of 8 seeds/);
+    expect(stdout).toMatch(/^simulated {3}6 of 8 seeds/m);
     expect(stderr).toContain(
       "hearsay: the worker for seeds 7..8 crashed at seed 7: worker exited\n",
     );

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 
 import { enterTempDirectory, fake, scriptFlags, sim } from "./fixture.ts";
@@ -11,4 +12,24 @@ test.for([
   const args = [...`${options} --jobs 1 --json`.split(" "), ...scriptFlags({ throwAt: 1 })];
   const { measurements, deliveries, observation } = JSON.parse((await sim(args, fake)).stdout);
   expect({ measurements, deliveries, observation }).toEqual({ [part]: null });
+});
+
+test("a plain summary has at most eight lines, and its next steps work", async () => {
+  enterTempDirectory();
+  let args: string[] = [];
+  const summaries: string[][] = [];
+  for (let step = 0; step < 4; step++) {
+    const { code, stdout } = await sim(args);
+    const lines = stdout.trimEnd().split("\n");
+    expect(code).toBe(0);
+    expect(lines.length).toBeLessThanOrEqual(8);
+    expect(lines.filter((line) => line.length > 80)).toEqual([]);
+    summaries.push(lines);
+    args = /^next .*hearsay(?: --)? sim (.*)/.exec(lines.at(-1)!)![1]!.split(" ");
+  }
+  const [plain, reported, sweep, firstSeed] = summaries;
+  expect(reported!.at(-2)).toBe("report      run.html");
+  expect(readFileSync("run.html", "utf8")).toContain(`>${plain![0]}</h1>`);
+  expect(sweep![0]).toMatch(/^All 10 robots reconstructed the secret after .* on average$/);
+  expect(firstSeed).toEqual(reported);
 });

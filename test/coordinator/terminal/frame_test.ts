@@ -50,8 +50,8 @@ describe("frame", () => {
       "",
       " knowledge  ▁▂▄  1 of 3 robots know every word",
       " messages   1,234 sent · 1,000 delivered · 234 lost",
-      " faults     ×234  drop 30% of messages",
-      "            ×0    delay all messages by 5 ms",
+      " faults     234 times  drop 30% of messages",
+      "            0 times    delay all messages by 5 ms",
       " health     2 restarts · 0 violations · 0 quarantined",
       " secret     no robot is running · hidden (see --show-secret)",
       " ░░".repeat(20),
@@ -195,7 +195,7 @@ describe("colors", () => {
       "♛ winner",
       "2",
       "234 lost",
-      "×234",
+      "234 times",
       "2 restarts",
     ]);
     expect(textsIn("dim", BUSY)).toContain("delay all messages by 5 ms");

@@ -28,8 +28,11 @@ function start(args: readonly string[], options: Partial<PseudoTerminalOptions> 
 }
 
 /** Replays the output and returns every frame and the final screen. */
-function replay({ chunks }: PseudoTerminal): { frames: string[][]; screen: Screen } {
-  const screen = new Screen(COLUMNS, ROWS);
+function replay(
+  { chunks }: PseudoTerminal,
+  columns = COLUMNS,
+): { frames: string[][]; screen: Screen } {
+  const screen = new Screen(columns, ROWS);
   const frames: string[][] = [];
   screen.onUpdate = () => frames.push(screen.lines);
   for (const { text } of chunks) screen.write(text);
@@ -48,9 +51,10 @@ const LINES = [
   /^ waiting for (500 ms of quiet|r\d to (write the file|deliver the result))$/,
   /^ robot knows +words +inbox +restarts$/,
   /^ r\d+ +[▏▎▍▌▋▊▉█]*░* +\d+% +\d+\/\d+ +\d* +\d+( {2}(✓|♛ winner|✗ down|starting))?$/,
+  /^( r\d+ +[▏▎▍▌▋▊▉█]*░* +\d+%( {2}(✓|♛ winner|✗ down))? *){1,2}$/,
   /^ knowledge {2}[▁▂▃▄▅▆▇█]+ {2}\d+ of \d+ robots know every word(, all after [\d.]+ m?s)?$/,
   /^ messages {3}\d/,
-  /^ (faults {4}| {10}) ×[\d,]+ +\S/,
+  /^ (faults {4}| {10}) [\d,]+ times? +\S/,
   /^ secret {5}(no robot is running|r\d knows \d+ of 79 words)$/,
   /^( [\w.,░]+)+$/,
   /^ health {5}\d+ restarts? · \d+ violations? · \d+ quarantined$/,
@@ -86,7 +90,7 @@ describe("hearsay run on a terminal", requiresTerminal(), () => {
     expect(screen.cursorVisible).toBe(true);
     expect(screen.cursor.column).toBe(0);
     const seen = [...screen.scrolledOff, ...screen.lines].join("\n");
-    expect(seen).toMatch(/✓ r\d reconstructed the secret/);
+    expect(seen).toMatch(/✓ .* reconstructed the secret.*; r\d won/);
     // The secret and the summary fit on one screen. On a busy machine, a note follows them.
     const ending = /knows 79 of 79 words\n This text was split into.*report\.html/s.exec(seen)![0];
     expect(ending.split("\n").length).toBeLessThan(ROWS);
@@ -101,6 +105,22 @@ describe("hearsay run on a terminal", requiresTerminal(), () => {
       .split("\n");
     const events = log.map((line) => (JSON.parse(line) as { event: string }).event);
     expect(events).toEqual(expect.arrayContaining(["robot-spawned", "robot-started"]));
+  });
+
+  test("leaves the last picture of a default run on a screen of 80 by 24", async () => {
+    const size = { columns: 80, cwd: tempDirectory() };
+    const terminal = start(onSharedRedis(freshRun(), "runs"), size);
+    expect(await terminal.ended, printed(terminal).slice(-1000)).toBe(0);
+    const { screen } = replay(terminal, size.columns);
+    const seen = [...screen.scrolledOff, ...screen.lines].join("\n");
+    // A busy machine adds a note, and can let a robot win before all have the secret.
+    const ending = seen
+      .slice(seen.search(/^ hearsay {2}/m))
+      .replaceAll(/^hearsay: .*\n(?: {2}\S.*\n)*|^ {3}converged .*\n|^ {14}\S.*\n/gm, "")
+      .trimEnd();
+    expect(ending.match(/ r\d+ +[^%]*%/g)!.length).toBeGreaterThanOrEqual(10);
+    expect(ending).toMatch(/This text was .* the secret\.\n\n ✓ .*report\.html\n {3}next .*$/s);
+    expect(ending.split("\n").length, ending).toBeLessThan(ROWS);
   });
 
   test("restores the cursor on Ctrl-C", async () => {

@@ -1,4 +1,4 @@
-/** Tests the sentence that starts the summary of a simulation, from the command line to the output. */
+/** Tests the sentence that says what a run has found. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -7,6 +7,7 @@ import { planSimulation } from "../../../lab/sweep/plan.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import { describeAnswer } from "../../../lib/gossip/answer.ts";
 import type { RunEnding } from "../../../lib/gossip/result.ts";
+import type { SettingValues } from "../../../robots/settings.ts";
 import { hearsayInProcess } from "../../cli/in_process.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 
@@ -26,42 +27,30 @@ function observing(result: string): string {
   return cwd;
 }
 
-test.for<[string, string | RegExp]>([
-  ["push-sum --robots 30", "All 30 robots agree on 15.5 after 31 rounds"],
-  ["push-sum --robots 30 --loss 0.2", "agree on 15.69 after 40 rounds, but the true mean is 15.5"],
-  ["push-sum --crash 0.2 --crash-at 300ms", /^All 8 survivors agree .* but the true mean is 5.5$/],
-  ["push-sum:rounds=5", /^Timed out: 10 robots estimate [\d.]+ to [\d.]+ after 5 rounds; the true/],
-  ["push-sum:epsilon=0.1", /^10 robots estimate [\d.]+ to [\d.]+ after/],
-  ["swim --robots 32 --crash 0.03", "All 31 survivors declared r30 dead after 7.9 s"],
-  [
-    "swim --crash 0.2 --crash-at 1s..2s",
-    /the 2 crashed robots dead within [\d.]+ s of each crash$/,
-  ],
-  [
-    "swim:rounds=30 --crash 0.1",
-    /^Timed out: 0 of 9 survivors had declared r\d+ dead when .* 3 s$/,
-  ],
-  ["swim:rounds=50", /^No robot is down after 5 s$/],
-  ["swim:suspicionMult=1:unconfirmedMult=1 --loss 0.7", /false verdicts hit \d+ healthy robots$/],
-  ["cyclon:rounds=9", "The overlay connects all 10 robots, with"],
-  [
-    "cyclon:rounds=9 --crash 0.4 --crash-at 850ms",
-    /all 6 survivors, but still has \d+ links to dead/,
-  ],
-  [
-    "cyclon:rounds=9:size=3:swap=2 --robots 50 --topology ring --crash 0.4",
-    /is split into \d+ parts/,
-  ],
-  ["anti-entropy", "All 10 robots reconstructed the secret after 2.70 rounds (260 ms); r7 won"],
-  ["flood", "All 10 robots reconstructed the secret after 7 ms; r1 won"],
-  ["flood --topology line --crash 0.3", "Crashes split the graph, and 4 of 7 survivors have the"],
-  ["rumor --robots 1000", "Gossip died out when 966 of 1,000 robots had the secret; r606 won"],
-  [
-    "flood --publish-every 100ms",
-    /^10 robots received 100% of the words, with a median latency of/,
-  ],
-])("answers for %s", async ([options, expected]) => {
-  expect((await sim(options)).answer).toMatch(expected);
+const CRASH = { crash: 0.4, crashAtMs: 850 };
+
+test.for<[string, SettingValues, string | RegExp]>([
+  ["push-sum", { robots: 30 }, "All 30 robots agree on 15.5 after 31 rounds"],
+  ["push-sum", { robots: 30, loss: 0.2 }, "on 15.69 after 40 rounds, but the true mean is 15.5"],
+  ["push-sum", CRASH, /^All 6 survivors agree .* but the true mean is 5.5$/],
+  ["push-sum:rounds=5", {}, /^Timed out: 10 robots estimate [\d.]+ to [\d.]+ after 5 rounds; the/],
+  ["push-sum:epsilon=0.1", {}, /^10 robots estimate [\d.]+ to [\d.]+ after/],
+  ["swim", { robots: 32, crash: 0.03 }, "All 31 survivors declared r30 dead after 7.9 s"],
+  ["swim", CRASH, /the 4 crashed robots dead within [\d.]+ s of each crash$/],
+  ["swim:rounds=30", { crash: 0.1 }, /^Timed out: 0 of 9 survivors had declared r\d+ dead when/],
+  ["swim:rounds=50", {}, /^No robot is down after 5 s$/],
+  ["swim:suspicionMult=1:unconfirmedMult=1", { loss: 0.7 }, /verdicts hit \d+ healthy robots$/],
+  ["cyclon:rounds=9", {}, "The overlay connects all 10 robots, with"],
+  ["cyclon:rounds=9", CRASH, /all 6 survivors, but still has \d+ links to dead robots$/],
+  ["cyclon:rounds=9", { robots: 50, topology: "ring", crash: 0.4 }, /is split into \d+ parts$/],
+  ["anti-entropy", {}, "All 10 robots reconstructed the secret after 2.70 rounds (260 ms); r7 won"],
+  ["flood", {}, "All 10 robots reconstructed the secret after 7 ms; r1 won"],
+  ["flood", { topology: "line", crash: 0.3 }, "the graph into 2 parts: 4 of 7 survivors have the"],
+  ["rumor", { robots: 1000 }, "Gossip died out when 966 of 1,000 robots had the secret; r606 won"],
+  ["flood", { publishEveryMs: 100 }, "10 robots received 100% of the words, with a median latency"],
+])("answers for %s with %j", ([protocol, settings, expected]) => {
+  const { base } = planSimulation({ protocol, ...settings }).series;
+  expect(describeAnswer(simulate(base).result!, base.robots)).toMatch(expected);
 });
 
 test.for([

@@ -178,6 +178,6 @@ test("describes a network, and only the part of a matrix that has robots", () =>
     "latency 0 to 2 ms in the first 3 of 4 regions",
     "500 kbit/s upload per robot",
   ]);
-  expect(describeNetwork(undefined, 3)).toEqual(["no added latency", "unlimited bandwidth"]);
+  expect(describeNetwork(undefined, 3)).toEqual(["the latency of Redis", "unlimited bandwidth"]);
   expect(describeCongestion({ dropped: 0, backlog: 0, saturated: 0 })).toBeUndefined();
 });

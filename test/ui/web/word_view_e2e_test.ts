@@ -363,7 +363,9 @@ it("opens a stream at its last word, whose tree Plumtree has learned", async () 
   expect(rows.filter((row) => row.endsWith(" 30 ms"))).toHaveLength(6);
   await page.fill("#word", "0");
   expect(await page.textContent("#tree-title")).toContain("with 101 messages");
-  expect(await page.textContent("h1")).toMatch(/^100% delivered, measured until/);
+  expect(await page.textContent("h1")).toMatch(
+    / robots received 100% of the words, with a median latency/,
+  );
   expect(await page.textContent("#deliveries")).toContain("Delivered: 100% (190 of 190)");
   await expectOnFirstScreen(page, "#rings", "#play", "#axis-title", "#deliveries");
   expect(await page.locator("main").innerText()).not.toMatch(/secret|winner/i);
