@@ -72,7 +72,7 @@ export const LESSON: readonly LessonStep[] = [
   },
   {
     title: "Finding an average",
-    text: "Gossip can also compute. The robots start with the numbers 1 to 10. In every round, each gives half of what it holds to a random peer, and shows its estimate of the average. Will they agree? Press Play.",
+    text: "Gossip can also compute. Each robot starts with its own number. In every round, it gives half of what it holds to a random peer, and shows its estimate of the average. Will they agree? Press Play.",
     conclusion:
       "No robot has seen all the numbers. This is push-sum, and it relies on every message. Now set Loss to 30%.",
     settings: { ...EXAMPLES["push-sum"]!.settings, protocol: "push-sum" },

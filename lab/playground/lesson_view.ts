@@ -41,6 +41,9 @@ export function showLesson(settings: Settings): void {
   find("#step-back").hidden = lesson <= 1;
   find("#step-play").hidden = !isInLesson;
   find("#step-skip").hidden = lesson !== 1;
+  find("#step-changed span").textContent = isInLesson
+    ? "This step describes the original settings."
+    : "The settings differ from the example's.";
   find("#step-changed").hidden = settings.isEditing || isPreset(settings);
 }
 

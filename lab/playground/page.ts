@@ -84,7 +84,7 @@ const PANEL = markup(`<div class="panel">
 <section class="lesson" aria-labelledby="step-title">
 <p id="step-number"></p><h1 id="step-title"></h1>
 <div id="explanation"><p id="step-text" aria-live="polite"></p>
-<p id="step-changed" class="hint">The settings have changed. <button type="button" id="step-reset">Restore them</button></p></div>
+<p id="step-changed" class="hint"><span></span> <button type="button" id="step-reset">Restore them</button></p></div>
 <p id="result" role="status"></p>
 <div class="row"><button type="button" id="step-skip">Skip lesson</button><button type="button" id="step-back">Back</button><button type="button" id="step-play">Play</button><button type="button" id="step-next">Next</button></div>
 </section>

@@ -68,7 +68,7 @@ try {
       file: "editor.png",
       url: `${playground.href}#protocol=push-sum&isEditing=true`,
       round: 3,
-      height: 850,
+      height: 1120,
       draft: protocolSources()["push-sum"]!.replace("weight < WEIGHT_MIN", "robot.random() < 0.5"),
     },
     { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 690 },
