@@ -24,14 +24,14 @@ export interface Example {
 /** The example of each protocol. `lesson_test.ts` checks their statements against the simulator. */
 export const EXAMPLES: Readonly<Record<string, Example>> = {
   "anti-entropy": {
-    title: "Repairing loss",
+    title: "Anti-entropy",
     text: "In every round, each robot compares what it knows with a random peer.",
     watch: "Watch the word reach everyone, although 30% of the messages are dropped.",
     suggestion: "Try more Loss, press Partition, or choose another protocol.",
     settings: { robots: 40, loss: 30 },
   },
   rumor: {
-    title: "A rumor that dies out",
+    title: "Rumor mongering",
     text: "An infected robot passes the word on until k peers in a row already knew it, and is then removed.",
     watch: "Watch the rumor stop while a few robots are still susceptible.",
     suggestion: "Set k to 4: does it reach everyone?",
@@ -88,7 +88,7 @@ export const EXAMPLES: Readonly<Record<string, Example>> = {
     },
   },
   swim: {
-    title: "Detecting a crash",
+    title: "Detecting failures",
     text: "Robots ping each other, and gossip a suspicion if a peer does not answer.",
     watch: "Watch one robot crash in round 10, and the suspicion spread and become a verdict.",
     suggestion: "Set Loss to 30%: are healthy robots suspected too?",

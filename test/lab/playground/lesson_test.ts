@@ -37,6 +37,16 @@ function valuesOf(settings: Settings): Readonly<Record<string, number>> {
   return play(settings).result!.observation!.values;
 }
 
+/** Applies the suggestion of an example, which names a slider or a parameter. */
+function suggested(protocol: string): Settings {
+  const [, label, value] = /^Set (.+) to (\d+)/.exec(EXAMPLES[protocol]!.suggestion)!;
+  const slider = { Loss: "loss", "Permanent crashes": "crash" }[label!];
+  const change = `${slider ?? `protocol.${label}`}=${value}`;
+  const params = new URLSearchParams(toFragment(exampleSettings(protocol)));
+  for (const [name, given] of new URLSearchParams(change)) params.set(name, given);
+  return parseFragment(params.toString());
+}
+
 describe("playground faults", () => {
   it.each([30, 70, 90])("drops %i percent of messages over the whole run", (loss) => {
     const { fired, result } = play(parseFragment(`robots=40&loss=${loss}&delayMs=0`));
@@ -104,16 +114,6 @@ describe("lesson", () => {
 });
 
 describe("examples", () => {
-  /** Applies the suggestion of an example, which names a slider or a parameter. */
-  function suggested(protocol: string): Settings {
-    const [, label, value] = /^Set (.+) to (\d+)/.exec(EXAMPLES[protocol]!.suggestion)!;
-    const slider = { Loss: "loss", "Permanent crashes": "crash" }[label!];
-    const change = `${slider ?? `protocol.${label}`}=${value}`;
-    const params = new URLSearchParams(toFragment(exampleSettings(protocol)));
-    for (const [name, given] of new URLSearchParams(change)) params.set(name, given);
-    return parseFragment(params.toString());
-  }
-
   it.each(PROTOCOL_NAMES)("the settings of %s survive in a link", (protocol) => {
     const settings = exampleSettings(protocol);
     expect(EXAMPLES).toHaveProperty(protocol);
