@@ -615,12 +615,12 @@ describe("playground editor", () => {
   });
 
   it("a draft that sends rounded logarithms has the same trace in a terminal", async () => {
-    const { page } = await open(`${EDITING}&robots=40`);
+    const { page } = await open("protocol=my-protocol&robots=40");
     await pauseAtStart(page);
     expect(await page.isVisible("#rounding")).toBe(false);
     await runDraft(page, PUSH_SUM.replace("robot.id", "Math.fround(Math.log(robot.random()))"));
     await page.waitForSelector("#rounding");
-    await expectText(page, "#curves", "previous run");
+    await expectText(page, "#curves", "spread");
     await expectDownloadRepeats(page);
   });
 
