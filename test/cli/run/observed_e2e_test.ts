@@ -220,7 +220,7 @@ test("a real run prints, saves and exports its curve, and its report has a worki
     const value = formatObserved(result.observation!.curve.at(-1)!.values[name]);
     expect(await page.innerText("#last-values")).toContain(`${name} = ${value}`);
   }
-  expect(await page.innerText("#setup")).toContain("ring at the start. The graph is not drawn");
+  expect(await page.innerText("#setup")).toContain("ring at the start, after which");
   await expectAccessible(page);
   await expectSimulates(await page.innerText("#sim-command"));
 });

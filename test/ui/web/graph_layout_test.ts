@@ -7,7 +7,12 @@ import {
   TOPOLOGY_DEFAULTS,
 } from "../../../lib/gossip/topology.ts";
 import { topologyMetadata } from "../../../ui/recording/run_metadata.ts";
-import { fitGraph, type GraphLayout, layOutGraph } from "../../../ui/web/client/graph_layout.ts";
+import {
+  fitGraph,
+  type GraphLayout,
+  layOutGraph,
+  OverlayLayout,
+} from "../../../ui/web/client/graph_layout.ts";
 import type { DrawnGraph } from "../../../ui/web/client/run.ts";
 
 function graphOf(name: GeneratedTopology["name"], robots: number): DrawnGraph {
@@ -56,4 +61,26 @@ it.each(["line", "ring", "grid"] as const)(
 it("lays out a random graph the same way each time", () => {
   const graph = graphOf("scale-free", 50);
   expect(layOutGraph(graph)).toEqual(layOutGraph(graph));
+});
+
+it("lays out an overlay that is a ring without crossings, whatever the robots' numbers", () => {
+  const edges = Array.from({ length: 31 }, (_, i) => [(7 * i) % 31, (7 * i + 7) % 31] as const);
+  expect(crossingsOf({ ...new OverlayLayout().at(0, 31, edges), edges })).toBe(0);
+});
+
+it("keeps the robots of a split overlay large enough for their names", () => {
+  const edges = Array.from({ length: 12 }, (_, i) => [i, i % 6 === 5 ? i - 5 : i + 1] as const);
+  const overlay = new OverlayLayout();
+  for (let round = 0; round < 50; round++)
+    expect(fitGraph(overlay.at(round, 18, edges), 600, 600).radius).toBeGreaterThan(12);
+});
+
+it("moves an overlay's robots only a little from one frame to the next", () => {
+  const ring = Array.from({ length: 20 }, (_, i) => [i, (i + 1) % 20] as const);
+  const overlay = new OverlayLayout();
+  const before = structuredClone(overlay.at(0, 20, ring).points);
+  const { points } = overlay.at(0.05, 20, [...ring, [0, 10]]);
+  const moves = points.map(({ x, y }, i) => Math.hypot(x - before[i]!.x, y - before[i]!.y));
+  expect(Math.max(...moves)).toBeGreaterThan(0);
+  expect(Math.max(...moves)).toBeLessThan(10);
 });

@@ -160,6 +160,7 @@ export function drawValues(
     context.scale(size, size);
     const isGray = mark?.color === GRAY;
     context.fillStyle = isGray ? color("empty") : (mark?.color ?? scaleColor(fraction));
+    // oxlint-disable-next-line no-array-fill-with-reference-type -- This is not an array's method.
     context.fill(shape);
     // Without an outline, the ends of the scale would vanish on a light or a dark page.
     context.strokeStyle = color("soft");
@@ -205,13 +206,11 @@ export function pictureLegend({ metadata, robots }: RunData, picture: Picture): 
     entries.push(legendEntry("M0-1A1 1 0 1 1-1 0", "arc", `${unitOf(metadata)}s known`));
   const broken = picture.links.filter(({ isBroken }) => isBroken).length;
   const intact = picture.links.length - broken;
-  const count = (links: number): string =>
-    pluralize(links, "link") + (links > DRAWN_EDGES_MAX ? " (too many to draw)" : "");
   if (intact > 0 || (appearances.hasLinks && !appearances.hasValues))
-    entries.push(legendEntry("M-1.3 0h2.6", "link", count(intact)));
+    entries.push(legendEntry("M-1.3 0h2.6", "link", describeLinks(intact)));
   if (broken > 0) {
     const cut = metadata.faults.length > 0 ? " or cut off" : "";
-    const text = `${count(broken)} to robots that are down${cut}`;
+    const text = `${describeLinks(broken)} to robots that are down${cut}`;
     entries.push(legendEntry("M-1.3 0h1M.3 0h1", "link broken", text));
   }
   if (picture.hasMoreLinks) entries.push(element("li", `only ${LINKS_MAX} links per robot`));
@@ -225,6 +224,10 @@ export function formatValue(value: number, digits = 6): string {
   if (magnitude >= 1e6 || (magnitude < 0.01 && value !== 0))
     return value.toExponential(digits - 1).replace(/\.?0*e\+?/, "e");
   return String(Number(value.toPrecision(Math.max(digits, magnitude.toFixed(0).length))));
+}
+
+function describeLinks(count: number): string {
+  return pluralize(count, "link") + (count > DRAWN_EDGES_MAX ? " (too many to draw)" : "");
 }
 
 function stateEntries(states: ReadonlyMap<string, number>, { values }: Picture): HTMLElement[] {
