@@ -6,6 +6,7 @@
 import { pluralize, ranges } from "../../lib/format.ts";
 import { hexdump, showValue } from "../../ui/terminal/printable.ts";
 import type { PlainEvent, PlainMessage, StreamRecord } from "./inspect_records.ts";
+import { describeShown } from "../../lib/gossip/appearance.ts";
 import { describeObservedRound } from "../../lib/gossip/observed_event.ts";
 
 const WORDS_MAX = 12;
@@ -95,11 +96,12 @@ function describeMessage(message: PlainMessage): string[] {
 
 function describeEvent(event: PlainEvent): string {
   const { kind, robot: _, atMs: __, passages: ___, knownWords: ____, ...details } = event;
-  const { violation, file, known, total, learned, observation, ...rest } = details;
+  const { violation, file, known, total, learned, observation, appearances, ...rest } = details;
   const parts = [kind.padEnd(8)];
   for (const [name, value] of Object.entries(rest)) parts.push(`${name} ${String(value)}`);
   if (observation) parts.push(describeObservedRound(observation.row));
   if (observation?.violation) parts.push(`violation ${observation.violation}`);
+  if (appearances) parts.push(describeShown(appearances));
   if (learned?.length) parts.push(`learned ${ranges(learned)}`);
   if (total) parts.push(`known ${known ?? 0} of ${total}`);
   if (violation) {

@@ -17,6 +17,7 @@ import { KEY_TTL_MS, type RunKeys } from "./keys.ts";
 import { entryTimeMs, RedisClock } from "./redis_clock.ts";
 import { groupSize } from "./robot_groups.ts";
 import { nextEntries } from "./scan_stream.ts";
+import { describeShown } from "../../lib/gossip/appearance.ts";
 import { describeObservedRound, observedUpdateOf } from "../../lib/gossip/observed_event.ts";
 
 /** Maximum length of the event stream: enough for a typical run, and about 25 MB at most. */
@@ -257,12 +258,8 @@ function predicateOf(
       return `wrote ${file?.path || "the result"}`;
     case "invariant-violated":
       return "found an invariant violation";
-    case "shown": {
-      const { number, state, links } = appearances?.at(-1) ?? {};
-      const linked = links?.length ? `links to r${links.join(", r")}` : undefined;
-      const parts = [number ?? state, linked].filter((part) => part !== undefined && part !== null);
-      return `shows: ${parts.join("; ") || "no value and no links"}`;
-    }
+    case "shown":
+      return `shows: ${describeShown(appearances)}`;
     case "removed":
       return "has left the run";
     case "faulted":

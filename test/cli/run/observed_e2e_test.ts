@@ -121,7 +121,11 @@ test("the live terminal and the plain lines show the numbers and the marked roun
 });
 
 test("status and inspect show the rounds that Redis still has", async () => {
-  const { run } = await observedRun(eventsOf("drift", 1));
+  const appearances = [{ state: "old" }, { number: 0, links: [2, 3] }];
+  const { run } = await observedRun([
+    { kind: "shown", robot: "r1", appearances },
+    ...eventsOf("drift", 1),
+  ]);
   const { stdout, stderr } = await command("status", run);
   expect(stdout).toMatch(/from round 1 .*\ndrift +-1e-9 .*\nmissing reports .*\nnote: try/);
   expect(JSON.parse(await output("status", run, "--json"))).toMatchObject({
@@ -129,6 +133,7 @@ test("status and inspect show the rounds that Redis still has", async () => {
   });
   const events = await output("inspect", run);
   expect(events).toContain("round 1: drift -0.001 (1 report missing)");
+  expect(events).toMatch(/r1 +shown .* 0; links to r2, r3\n/);
   expect(stdout + stderr + events).not.toMatch(SECRET_TERMS);
 });
 

@@ -8,7 +8,11 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { RunResult } from "../../../coordinator/results/run_result.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
 import { finish, protocolWith, setUp } from "../../e2e/protocols/fixture.ts";
-import { expectAccessible, expectFitsWithWideFont } from "../../support/accessibility.ts";
+import {
+  expectAccessible,
+  expectFitsWithWideFont,
+  expectOnFirstScreen,
+} from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
 import { hearsay, tempDirectory } from "../../support/hearsay.ts";
 import { byTier } from "../../support/runs.ts";
@@ -143,6 +147,7 @@ for (const [rows, tier] of byTier<[keyof typeof WATCHED, number]>(
       await page.click("#start");
       const legends = page.locator(".appearances li");
       await legends.filter({ hasText: legend }).waitFor();
+      await expectOnFirstScreen(page, "#rings canvas", "#play");
       await page.press("#rings canvas", "ArrowDown");
       await page.click("#kill");
       if (name === "swim") await legends.getByText(/links to robots that are down/).waitFor();
