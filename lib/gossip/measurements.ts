@@ -416,7 +416,11 @@ export const MESSAGES_PER_EXCHANGE = 3;
  * @param hopMs In a stream, the mean of `--latency`. A lag then matters in proportion to it as well.
  */
 export function describeOverload(
-  { all, end }: Pick<GossipMeasurements, "all" | "end">,
+  {
+    all,
+    end,
+    hasTicks = true,
+  }: Pick<GossipMeasurements, "all" | "end"> & { readonly hasTicks?: boolean },
   gossipMs: number,
   hopMs = Infinity,
 ): string | undefined {
@@ -427,7 +431,11 @@ export function describeOverload(
   const lagRounds = (rounds * lagMs) / gossipMs;
   const symptoms = [];
   if (missedRounds > lostRoundsMax)
-    symptoms.push(`robots ran ${formatRounds(rounds)} of ${formatRounds(roundsDue)} rounds`);
+    symptoms.push(
+      hasTicks
+        ? `robots ran ${formatRounds(rounds)} of ${formatRounds(roundsDue)} rounds`
+        : `robots missed ${percent(missedRounds / roundsDue)} of their ticks`,
+    );
   if (
     lagRounds > lostRoundsMax ||
     MESSAGES_PER_EXCHANGE * lagMs > gossipMs ||

@@ -313,7 +313,7 @@ test("the live service completes a run, and the page service shows the latest", 
   await first.finished;
   expect(await start("live", { HEARSAY_SEED: "second" }).finished).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/compose create .*robot\n +docker compose cp robot:/),
+    stdout: expect.stringMatching(/compose create .*robot && docker compose cp robot:/),
   });
 
   const { body } = await fetch(new URL("events", /http\S+/.exec(page.stdout())![0]));
