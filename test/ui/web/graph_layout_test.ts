@@ -63,9 +63,16 @@ it("lays out a random graph the same way each time", () => {
   expect(layOutGraph(graph)).toEqual(layOutGraph(graph));
 });
 
-it("lays out an overlay that is a ring without crossings, whatever the robots' numbers", () => {
-  const edges = Array.from({ length: 31 }, (_, i) => [(7 * i) % 31, (7 * i + 7) % 31] as const);
-  expect(crossingsOf({ ...new OverlayLayout().at(0, 31, edges), edges })).toBe(0);
+it("untangles an overlay that becomes another ring while it plays", () => {
+  const overlay = new OverlayLayout();
+  overlay.at(
+    0,
+    31,
+    Array.from({ length: 31 }, (_, i) => [i, (i + 1) % 31]),
+  );
+  const edges = Array.from({ length: 31 }, (_, i) => [i, (i + 7) % 31] as const);
+  for (let round = 1; round < 10; round++) overlay.at(round, 31, edges);
+  expect(crossingsOf({ ...overlay.at(10, 31, edges), edges })).toBe(0);
 });
 
 it("keeps the robots of a split overlay large enough for their names", () => {

@@ -53,43 +53,36 @@ const LONE_GRAVITY = 0.2;
 /** Steps of an overlay's simulation for each round that is played, and their strength. */
 const STEPS_PER_ROUND = 20;
 const MOVING_ALPHA = 0.1;
-/** After a jump by more rounds, the previous positions are no better than a new guess. */
+/** After this many rounds, the previous positions may be no better than a new guess. */
 const FOLLOWED_ROUNDS_MAX = 5;
+/** With more links, trying a new guess would interrupt the playback. */
+const UNTANGLED_LINKS_MAX = 300;
 
 /** The positions of an overlay's robots. They move smoothly while a run plays, and start over after a jump. */
 export class OverlayLayout {
-  #layout: GraphLayout = { points: [], edges: [], spacing: EDGE_LENGTH };
+  #points: Point[] = [];
   #round = 0;
+  #guessedRound = 0;
 
   /** Returns the positions for the links at the given time. They have no edges, which are drawn as links. */
   at(round: number, count: number, links: readonly Edge[]): GraphLayout {
     const elapsed = round - this.#round;
-    let { points } = this.#layout;
-    const isJump = elapsed < 0 || elapsed > FOLLOWED_ROUNDS_MAX || points.length !== count;
-    const steps = isJump ? FORCE_STEPS : Math.round(elapsed * STEPS_PER_ROUND);
-    if (steps === 0) return this.#layout;
-    const neighbors = Array.from({ length: count }, (): number[] => []);
-    for (const [a, b] of links) {
-      neighbors[a]!.push(b);
-      neighbors[b]!.push(a);
-    }
-    if (isJump) points = guessPoints(neighbors).map(roundOff);
-    const gravityOf = (_: unknown, i: number): number =>
-      neighbors[i]!.length > 0 ? GRAVITY : LONE_GRAVITY;
-    const simulation = createSimulation(points, links)
-      .force("x", forceX().strength(gravityOf))
-      .force("y", forceY().strength(gravityOf))
-      .force(
-        "repulsion",
-        forceManyBody()
-          .strength(-REPULSION)
-          .distanceMin(EDGE_LENGTH / 2),
-      );
-    if (!isJump) simulation.alpha(MOVING_ALPHA).alphaDecay(0);
+    const isJump = elapsed < 0 || elapsed > FOLLOWED_ROUNDS_MAX || this.#points.length !== count;
     // A large overlay takes fewer steps, or each frame would fall further behind than the last.
-    simulation.tick(isJump ? steps : Math.min(steps, Math.ceil(1000 / count)));
-    this.#round = round;
-    return (this.#layout = { ...this.#layout, points });
+    const steps = Math.min(Math.round(elapsed * STEPS_PER_ROUND), Math.ceil(1000 / count));
+    if (isJump || steps > 0) this.#round = round;
+    if (!isJump && steps > 0)
+      overlaySimulation(this.#points, links).alpha(MOVING_ALPHA).alphaDecay(0).tick(steps);
+    const isDue = this.#round > this.#guessedRound + FOLLOWED_ROUNDS_MAX;
+    if (isJump || (isDue && links.length <= UNTANGLED_LINKS_MAX)) {
+      this.#guessedRound = round;
+      const points = guessPoints(neighborsOf(count, links)).map(roundOff);
+      overlaySimulation(points, links).tick(FORCE_STEPS);
+      // Forces cannot untangle a shape that forms during the run, such as a sorted ring.
+      if (isJump || 3 * countCrossings(points, links) < countCrossings(this.#points, links))
+        this.#points = points;
+    }
+    return { points: this.#points, edges: [], spacing: EDGE_LENGTH };
   }
 }
 
@@ -195,6 +188,40 @@ function createSimulation(points: readonly Point[], edges: readonly Edge[]) {
     .force("edges", forceLink(links))
     .force("repulsion", forceManyBody().strength(-REPULSION))
     .force("overlap", forceCollide(EDGE_LENGTH / 2));
+}
+
+function overlaySimulation(points: readonly Point[], links: readonly Edge[]) {
+  const linked = new Set(links.flat());
+  const gravityOf = (_: unknown, robot: number): number =>
+    linked.has(robot) ? GRAVITY : LONE_GRAVITY;
+  return createSimulation(points, links)
+    .force("x", forceX().strength(gravityOf))
+    .force("y", forceY().strength(gravityOf))
+    .force(
+      "repulsion",
+      forceManyBody()
+        .strength(-REPULSION)
+        .distanceMin(EDGE_LENGTH / 2),
+    );
+}
+
+function neighborsOf(count: number, edges: readonly Edge[]): Neighbors {
+  const neighbors = Array.from({ length: count }, (): number[] => []);
+  for (const [a, b] of edges) {
+    neighbors[a]!.push(b);
+    neighbors[b]!.push(a);
+  }
+  return neighbors;
+}
+
+function countCrossings(points: readonly Point[], edges: readonly Edge[]): number {
+  const side = ([a, b]: Edge, c: number): number =>
+    (points[b]!.x - points[a]!.x) * (points[c]!.y - points[a]!.y) -
+    (points[b]!.y - points[a]!.y) * (points[c]!.x - points[a]!.x);
+  const separates = (edge: Edge, [c, d]: Edge): boolean => side(edge, c) * side(edge, d) < 0;
+  return edges.flatMap((a, i) =>
+    edges.slice(0, i).filter((b) => separates(a, b) && separates(b, a)),
+  ).length;
 }
 
 /**
