@@ -52,7 +52,7 @@ it("the live page and the report both show the result of a run with injected fau
     await page.goto(pathToFileURL(report).href);
     await eventually(async () => /\d+ of 6 know/.test((await page.textContent("#rings"))!));
     const figures = (await page.textContent(".figures"))!.replaceAll(/\s+/g, " ");
-    expect(await page.textContent("h1")).toBe(won);
+    expect(await page.textContent("h1")).toMatch(new RegExp(`the secret.*; ${won}$`));
     await expectOnFirstScreen(page, "#rings", "#play", "#axis");
     expect(figures).toContain(`messages sent ${result.messages.sent.toLocaleString("en-US")} `);
     expect(figures).toContain(`lost ${result.messages.lost.toLocaleString("en-US")} `);
@@ -71,7 +71,7 @@ it("the live page and the report both show the result of a run with injected fau
       const banner = /Serving the report of page at (\S+)/;
       await eventually(() => banner.test(watching.stdout()) || watching.process.exitCode !== null);
       await page.goto(banner.exec(watching.stdout())![1]!);
-      expect(await page.textContent("h1")).toBe(won);
+      expect(await page.textContent("h1")).toContain(won);
       watching.process.kill("SIGINT");
       expect((await watching.finished).code).toBe(0);
     }

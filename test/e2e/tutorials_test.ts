@@ -245,7 +245,7 @@ test("the example of each built-in protocol works", async () => {
     /^delivered +100%/m,
     /^error +\S+e-7 /m,
     /^dead_links +0 .* 0 to 2,\d+/m,
-    /robots agree on/,
+    /^All 31 survivors declared r30 dead within/,
   ];
   for (const output of outputs)
     expect(await guide.start().finished).toMatchObject({
@@ -271,7 +271,7 @@ test("the examples in the guide to observers work", async () => {
 });
 
 test.each([
-  ["writing_protocols", 0, /hops\.ts:ttl=5:fanout=3[^]*died out in 20 of 20/],
+  ["writing_protocols", 0, /died out in 20 of 20[^]*hops\.ts:ttl=5:fanout=3/],
   ["topologies", 1, /6 robots[^]*barbell\.txt \(7 edges\)/],
 ])("the examples in the guide to %s work", async (name, commandsBeforeFile, output) => {
   const guide = new Tutorial(`lab/${name}`);

@@ -33,3 +33,8 @@ test("a plain summary has at most eight lines, and its next steps work", async (
   expect(sweep![0]).toMatch(/^All 10 robots reconstructed the secret after .* on average$/);
   expect(firstSeed).toEqual(reported);
 });
+
+test("the next step repeats a range of durations", async () => {
+  const { stdout } = await sim("--crash 0.1 --crash-at 0..50ms".split(" "));
+  expect(stdout).toMatch(/^next .* --crash-at 0(ms)?\.\.50ms --report run\.html$/m);
+});

@@ -67,7 +67,7 @@ it("shows a simulated protocol's own names and data as text, and that it died ou
   const file = join(tempDirectory(), "misleading.ts");
   writeFileSync(file, MISLEADING_PROTOCOL);
   const page = await simulated("--protocol", file, "--topology", "grid", "--robots", "9");
-  expect(await page.textContent("h1")).toContain("died out: 1 of 9 robots have the secret");
+  expect(await page.textContent("h1")).toContain("died out when 1 of 9 robots had the secret");
   expect(await page.textContent("#setup")).toBe(
     `Protocol: ${file}:note=<img src=x>. Topology: grid, with 12 edges and 2 to 4 neighbors per robot.`,
   );
