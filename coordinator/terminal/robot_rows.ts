@@ -41,6 +41,9 @@ const BAR_COLUMNS_MIN = 8;
 const BAR_COLUMNS_MAX = 40;
 const MARK_COLUMNS = "  * winner".length;
 
+/** Without a gap, a mark would seem to belong to the robot on its right. */
+const PAIRED_MARK_COLUMNS = MARK_COLUMNS + 3;
+
 /** Builds a table row for each robot: the initial robots first, then those that joined later. */
 export function robotRows({ tally, slots, config, backlogs }: RunView): RobotRow[] {
   const names = new Set<string>([...slots, ...tally.robots.keys()]);
@@ -78,7 +81,7 @@ export function robotLines(rows: readonly RobotRow[], space: TableSpace): Termin
   const halfColumns = Math.floor(space.columns / 2);
   const barColumns = Math.min(
     BAR_COLUMNS_MAX,
-    halfColumns - layout.name - "   100%".length - MARK_COLUMNS,
+    halfColumns - layout.name - "   100%".length - PAIRED_MARK_COLUMNS,
   );
   if (space.isLast && rows.length <= 2 * space.lines && barColumns >= BAR_COLUMNS_MIN)
     return pairedLines(rows, { ...layout, bar: barColumns });
@@ -98,7 +101,7 @@ export function robotLines(rows: readonly RobotRow[], space: TableSpace): Termin
 function pairedLines(rows: readonly RobotRow[], layout: Layout): TerminalLine[] {
   const cells = rows.map((row) => {
     const { text, style } = mark(row, layout.glyphs);
-    return [...barSpans(row, layout), span(padText(text, MARK_COLUMNS), style)];
+    return [...barSpans(row, layout), span(padText(text, PAIRED_MARK_COLUMNS), style)];
   });
   const height = Math.ceil(rows.length / 2);
   return cells.slice(0, height).map((cell, i) => [...cell, ...(cells[height + i] ?? [])]);
