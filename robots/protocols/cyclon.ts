@@ -149,15 +149,16 @@ function describeOverlay(views: Views, knownBy: Views, robotCount: number, deadL
         if (unreached.delete(peer)) queue.push(peer);
     }
   }
-  const who = count(views.size, views.size < robotCount ? "survivor" : "robot");
-  if (parts > 1) return `The overlay of ${who} is split into ${count(parts, "part")}`;
+  const who = pluralize(views.size, views.size < robotCount ? "survivor" : "robot");
+  if (parts > 1) return `The overlay of ${who} is split into ${pluralize(parts, "part")}`;
   const links = Number(mean([...knownBy.values()].map((list) => list.length)).toFixed(1));
-  const dead = deadLinks > 0 ? `, but still has ${count(deadLinks, "link")} to dead robots` : "";
-  return `The overlay connects ${views.size > 1 ? "all " : ""}${who}${dead || `, with ${count(links, "link")} each on average`}`;
+  const dead =
+    deadLinks > 0 ? `, but still has ${pluralize(deadLinks, "link")} to dead robots` : "";
+  return `The overlay connects ${views.size > 1 ? "all " : ""}${who}${dead || `, with ${pluralize(links, "link")} each on average`}`;
 }
 
-function count(number: number, noun: string): string {
-  return `${number.toLocaleString("en-US")} ${noun}${number === 1 ? "" : "s"}`;
+function pluralize(count: number, noun: string): string {
+  return `${count.toLocaleString("en-US")} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 function describeOverlaps(reports: CyclonReport[]): string | false {

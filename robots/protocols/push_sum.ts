@@ -77,8 +77,8 @@ const pushSum: Protocol<PushSumParameters, PushSumData, number> = {
       const done = spread < epsilon;
       if (!done && round < rounds) return { error, spread, done };
       const noun = estimates.size < robotCount ? "survivor" : "robot";
-      const who = count(estimates.size, noun);
-      const after = `after ${count(round, "round")}`;
+      const who = pluralize(estimates.size, noun);
+      const after = `after ${pluralize(round, "round")}`;
       // These digits are enough to tell a wrong estimate from the mean.
       const digits = Math.min(15, Math.max(4, 2 - Math.floor(Math.log10(error))));
       const [low, high] = [lowest, highest].map((value) => Number(value.toPrecision(digits)));
@@ -93,8 +93,8 @@ const pushSum: Protocol<PushSumParameters, PushSumData, number> = {
   },
 };
 
-function count(number: number, noun: string): string {
-  return `${number.toLocaleString("en-US")} ${noun}${number === 1 ? "" : "s"}`;
+function pluralize(count: number, noun: string): string {
+  return `${count.toLocaleString("en-US")} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 export default pushSum;

@@ -399,8 +399,8 @@ function describeVerdicts(
 ): string {
   if (outages.size === 0) return `No robot is down after ${timeMs / 1000} s`;
   const down = [...outages.keys()];
-  const whom = down.length === 1 ? `r${down[0]}` : `the ${count(down.length, "crashed robot")}`;
-  const survivors = count(reports.size, "survivor");
+  const whom = down.length === 1 ? `r${down[0]}` : `the ${pluralize(down.length, "crashed robot")}`;
+  const survivors = pluralize(reports.size, "survivor");
   const aware = [...reports.values()].filter(
     ({ dead }) => dead.filter((id) => outages.has(id)).length === down.length,
   );
@@ -416,17 +416,18 @@ function describeVerdicts(
 
 /** Returns a clause about verdicts against robots that are up, or nothing if there are none. */
 function describeMistakes(reports: ReadonlyMap<number, SwimReport>, falseVerdicts: number): string {
-  if (falseVerdicts > 0) return `, but false verdicts hit ${count(falseVerdicts, "healthy robot")}`;
+  if (falseVerdicts > 0)
+    return `, but false verdicts hit ${pluralize(falseVerdicts, "healthy robot")}`;
   const accused = new Set<number>();
   for (const { dead } of reports.values())
     for (const id of dead) if (reports.has(id)) accused.add(id);
   return accused.size > 0
-    ? `, but some still take ${count(accused.size, "running robot")} for dead`
+    ? `, but some still take ${pluralize(accused.size, "running robot")} for dead`
     : "";
 }
 
-function count(number: number, noun: string): string {
-  return `${number.toLocaleString("en-US")} ${noun}${number === 1 ? "" : "s"}`;
+function pluralize(count: number, noun: string): string {
+  return `${count.toLocaleString("en-US")} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 /** Measures how fast the robots that are down were detected. They are the ones without a report. */

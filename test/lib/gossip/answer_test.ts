@@ -71,10 +71,10 @@ test("rejects an answer that is not a text", async () => {
 });
 
 test("has the answer in JSON only for a single run", async () => {
-  const answerOf = async (options: string): Promise<unknown> =>
-    JSON.parse((await sim(`push-sum --json ${options}`)).stdout).observation.answer;
-  expect(await answerOf("--seed 1")).toMatch(/^All 10 robots agree on 5.5 after/);
-  expect(await answerOf("--seeds 2")).toBeUndefined();
+  const single = JSON.parse((await sim("push-sum --json")).stdout);
+  const sweep = JSON.parse((await sim("push-sum --json --seeds 2")).stdout);
+  expect(single.observation.answer).toMatch(/^All 10 robots agree on 5.5 after/);
+  expect(sweep.observation.answer).toBeUndefined();
 });
 
 test.for<[RunEnding["kind"], number, string]>([
