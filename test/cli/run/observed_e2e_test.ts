@@ -280,3 +280,21 @@ test("faults refuses a rule that needs a winner", async () => {
     stderr: expect.stringContaining("cannot use the fault crash-at-claim"),
   });
 });
+
+test("the live page ends with the observer's answer", async () => {
+  const { store } = await makeRun({ config: { protocol } });
+  const row = { round: 0, timeMs: 0, robotsUp: 2, missingReports: 0, values: {} };
+  const event = observedEvent({ row, names: [], notes: [], answer: "r7 leads" }, 0);
+  await appendEvents(store.redis, store.keys, [event], store);
+  const address = { host: "127.0.0.1", port: 0 };
+  const server = await openRunPage({
+    run: store.run,
+    redisUrl: redisUrl(),
+    control: false,
+    ...address,
+  });
+  onTestFinished(() => server.close());
+  const page = await open(server.url);
+  await store.end({ cause: "measured", reason: "observed for 0 rounds" });
+  expect(await page.innerText("#status:has-text('r7')")).toMatch(/^r7 leads/);
+});
