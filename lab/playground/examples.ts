@@ -90,7 +90,8 @@ export const EXAMPLES: Readonly<Record<string, Example>> = {
   swim: {
     title: "Detecting failures",
     text: "Robots ping each other, and gossip a suspicion if a peer does not answer.",
-    watch: "Watch one robot crash in round 10, and the suspicion spread and become a verdict.",
+    watch:
+      "Watch one robot crash in round 10, and the suspicion, drawn as arrows, spread and become a verdict.",
     suggestion: "Set Loss to 30%: are healthy robots suspected too?",
     settings: { robots: 20, crash: 5, crashAtMs: 1000 },
   },

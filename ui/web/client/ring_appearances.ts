@@ -16,9 +16,17 @@ import { isUp } from "./robots.ts";
 import { DRAWN_EDGES_MAX, type RunData, unitOf } from "./run.ts";
 import type { Surface } from "./surface.ts";
 
-/** The page's gray, and light colors after Okabe and Ito, which color-blind readers can tell apart. */
+/** The color of the first state. */
 const GRAY = "var(--empty)";
-const STATE_COLORS = [GRAY, "#f0a818", "#56b4e9", "#e08fbc", "#2fc49b", "#f0e442"];
+
+/**
+ * The colors of further states. The first five follow Okabe and Ito, whose palette suits color-blind
+ * readers. With the shapes, they give 55 different marks before one repeats.
+ */
+const STATE_COLORS =
+  "#f0a818 #56b4e9 #e08fbc #2fc49b #f0e442 #a48cf5 #f07850 #a6d854 #c2a078 #a5f0ec #ffc9c9".split(
+    " ",
+  );
 
 /** SVG paths around the origin, about as large as a unit circle: that circle, and four polygons. */
 const SHAPES = [
@@ -28,9 +36,6 @@ const SHAPES = [
   "M0-1.3 1.25.8H-1.25z",
   "M0 1.3 1.25-.8H-1.25z",
 ];
-
-/** Turning the hue by this many degrees keeps each further state's color far from the last few. */
-const GOLDEN_ANGLE = 137.5;
 
 /** With more states than this, the legend lists only the most frequent ones of the moment. */
 const LISTED_STATES_MAX = 6;
@@ -258,7 +263,7 @@ function legendEntry(shape: string, className: string, text: string): HTMLElemen
 }
 
 function markOf(rank: number): { shape: string; color: string } {
-  const color = STATE_COLORS[rank] ?? `oklch(0.76 0.13 ${(rank * GOLDEN_ANGLE) % 360})`;
+  const color = rank === 0 ? GRAY : STATE_COLORS[(rank - 1) % STATE_COLORS.length]!;
   return { shape: SHAPES[rank % SHAPES.length]!, color };
 }
 
