@@ -139,11 +139,15 @@ describe("a protocol file", () => {
 test("a long history loses resolution, but keeps each robot's first and last appearance", () => {
   const history = new AppearanceHistory();
   const links = Array.from({ length: 96 }, (_, i) => i + 1);
+  for (const ms of [0, 1, 2, 3]) history.add(1000 * ms, 3, { value: ms });
   for (let ms = 0; ms <= 30_000; ms++)
     for (const robot of [1, 2]) history.add(1000 * ms, robot, { value: ms, links });
   const { changes, stepUs } = history.take().appearances!;
   expect(changes.length).toBeLessThanOrEqual(20_000);
-  const values = changes.filter(([, robot]) => robot === 2).map(([, , { value }]) => Number(value));
+  const valuesOf = (number: number): number[] =>
+    changes.filter(([, robot]) => robot === number).map(([, , { value }]) => Number(value));
+  expect(valuesOf(3)).toEqual([0, 3]);
+  const values = valuesOf(2);
   expect([values[0], values.at(-1)]).toEqual([0, 30_000]);
   const gapsMs = values.slice(1).map((value, i) => value - values[i]!);
   expect(Math.min(...gapsMs)).toBeGreaterThan(0);

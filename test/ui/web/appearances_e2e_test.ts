@@ -168,6 +168,24 @@ for (const [rows, tier] of byTier<[keyof typeof WATCHED, number]>(
     },
   );
 
+test("the report of a real run ends with the last change of a value that never settles", async () => {
+  const { run, cwd, name } = await setUp({
+    "p.mjs": `export default { parameters: { rounds: 10 },
+      observe: () => (reports) => ({ r1: reports.get(1), r2: reports.get(2) }),
+      start(robot) { let inputs = 0; return {
+        onTick() { inputs += 1; robot.send(3 - robot.id, "ping"); },
+        onMessage() { inputs += 1; },
+        report: () => inputs,
+        show: () => ({ value: inputs }),
+      }; } };`,
+  });
+  const { observation } = await finish(run("--protocol p.mjs --robots 2"));
+  const page = await openReport(join(cwd, "runs", name, "report.html"));
+  expect(await describeRobots(page, 2)).toEqual(
+    Object.entries(observation!.values).map(([robot, value]) => `${robot} is up. Value: ${value}.`),
+  );
+});
+
 test("a real run ends with one error if show fails, unless its robots are not drawn", async () => {
   const files = { "p.js": protocolWith("return { onMessage() {}, show: () => 1 };") };
   const flags = "--protocol p.js --robots 2 --words 1 --copies 2 --quiet-period 0";
