@@ -59,6 +59,7 @@ const REWRITES = new Map<string, (line: Line, option: GivenOption) => string | P
   ["--partition", rewritePartition],
   ["--out", rewriteOut],
   ["--output", rewriteOut],
+  ["--csv", rewriteOut],
 ]);
 
 const HELP_FLAGS = ["-h", "--help"];
@@ -72,6 +73,8 @@ type LoadCommand = (name: string) => Promise<Command>;
 interface GivenOption {
   flag: string;
   value?: string | undefined;
+  /** The operands between this option and the next one. */
+  operands?: string[];
 }
 
 /** A command line that is being corrected. */
@@ -94,19 +97,30 @@ export async function explainGuess(
   [word = "", ...args]: readonly string[],
   load: LoadCommand,
 ): Promise<string | undefined> {
-  const name = COMMANDS.get(word);
+  if (word === "playground")
+    return "'playground' takes no arguments: choose the protocol and its settings in the page";
+  // No command has a dot in its name, so no command is mistaken for a file.
+  const isProtocol =
+    PROTOCOL_NAMES.includes(withoutParameters(word)) ||
+    (word.includes(".") && exportsProtocol(withoutParameters(word)));
+  const name = isProtocol ? "sim" : COMMANDS.get(word);
   if (name === undefined) return undefined;
-  const line = parseLine(await load(name), args, load);
+  const line = parseLine(await load(name), isProtocol ? [word, ...args] : args, load);
+  const empty = line.options.find(({ value = "" }) => hasOption(line.command, value));
+  if (empty !== undefined) return `${empty.flag} needs a value, got the flag "${empty.value}"`;
   const problems = name === word ? [] : [`unknown command '${word}': use '${name}'`];
   for (const operand of line.operands) {
-    const option = optionForOperand(operand);
+    const option = optionForOperand(line, operand);
     if (option === undefined) continue;
     line.operands = line.operands.filter((each) => each !== operand);
     const given = line.options.findLast(({ flag }) => flag === option.flag);
     if (given === undefined) line.options.unshift(option);
-    else given.value += `,${option.value}`;
+    else given.value = `${given.value?.replace(/,$/, "")},${option.value}`;
     problems.push(`cannot use ${operand} as an argument: pass it to ${option.flag}`);
   }
+  const [file = ""] = line.operands;
+  if (hasTestFile(line) && !existsSync(file))
+    return `cannot load the test ${file}: no such file; to simulate a protocol, pass its name or file to --protocol`;
   // Each step needs the earlier ones to be complete: `--algorithm` decides what `--rounds` means.
   for (const correct of hasTestFile(line) ? [correctForTest] : [rename, moveToParameter, rewrite])
     for (const option of line.options.filter(({ flag }) => !hasOption(line.command, flag))) {
@@ -129,23 +143,31 @@ function parseLine(command: Command, args: readonly string[], load: LoadCommand)
   const words = [...args];
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
     const [, flag, value] = /^(-[^=]+)(?:=(.*))?$/s.exec(word) ?? [];
-    if (flag === undefined) line.operands.push(word);
-    else if (flag !== "--") {
+    if (flag === undefined) {
+      line.operands.push(word);
+      line.options.at(-1)?.operands?.push(word);
+    } else if (flag !== "--") {
       const [next = "-"] = words;
       const takesNext =
         command.options.find(({ long }) => long === flag)?.required ??
         (!next.startsWith("-") && (SYNONYMS.has(flag) || !PROTOCOL_NAMES.includes(next)));
-      line.options.push({ flag, value: value ?? (takesNext ? words.shift() : undefined) });
+      const text = value ?? (takesNext ? words.shift() : undefined);
+      line.options.push({ flag, value: text, operands: [] });
     }
   }
   return line;
 }
 
 /** Returns the option that a bare word is a value of. A file is judged by its content. */
-function optionForOperand(operand: string): GivenOption | undefined {
+function optionForOperand(line: Line, operand: string): GivenOption | undefined {
   const name = withoutParameters(operand).split(",", 1)[0]!;
   if (existsSync(name) && !PROTOCOL_NAMES.includes(name))
     return exportsProtocol(name) ? { flag: "--protocol", value: operand } : undefined;
+  // A value may continue a list that has spaces, as in "--loss 0 0.2".
+  const { flag = "" } = line.options.find(({ operands }) => operands?.includes(operand)) ?? {};
+  if (/^\.?\d/.test(name) && findList({ ...line, options: [{ flag, value: `${name},${name}` }] }))
+    return { flag, value: operand };
+  if (/^[\d,]+$/.test(operand)) return { flag: "--robots", value: operand };
   if (TOPOLOGY_NAMES.includes(name)) return { flag: "--topology", value: operand };
   const protocol = nearest(name, PROTOCOL_NAMES);
   if (protocol === undefined) return undefined;
@@ -160,14 +182,14 @@ function exportsProtocol(path: string): boolean {
   return isObject(exported) && typeof exported["start"] === "function";
 }
 
-function correctForTest(line: Line, option: GivenOption): string | undefined {
-  if (REWRITES.get(option.flag) === rewriteOut) {
-    if (option.value?.endsWith(".json")) option.flag = "--save-failure";
-    return "a test writes only the replay file of a failure, which --save-failure names";
-  }
+async function correctForTest(line: Line, option: GivenOption): Promise<string | undefined> {
+  if (REWRITES.get(option.flag) === rewriteOut)
+    return "a test prints its results with --json, and writes only a failure's replay file, which --save-failure names";
   if (SYNONYMS.get(option.flag) === "--seeds") return rename(line, option);
   const isSetting = SYNONYMS.has(option.flag) || REWRITES.has(option.flag);
-  return isSetting ? "a test file chooses its own hosts, faults and length" : undefined;
+  return isSetting
+    ? "a test file chooses its own hosts, faults and length"
+    : nameOwners(line, option);
 }
 
 function rename({ command }: Line, option: GivenOption): string | undefined {
@@ -197,7 +219,19 @@ function moveToParameter(line: Line, option: GivenOption): string | undefined {
 }
 
 async function rewrite(line: Line, option: GivenOption): Promise<string | undefined> {
-  return REWRITES.get(option.flag)?.(line, option);
+  return (REWRITES.get(option.flag) ?? nameOwners)(line, option);
+}
+
+/** Names the other commands that have an option. */
+async function nameOwners(
+  { command, load }: Line,
+  given: GivenOption,
+): Promise<string | undefined> {
+  const flag = SYNONYMS.get(given.flag) ?? given.flag;
+  if (flag === "--report") return `'${command.name()}' writes an HTML report without being asked`;
+  const commands = await Promise.all([...new Set(COMMANDS.values())].map(load));
+  const owners = commands.filter((each) => hasOption(each, flag)).map((each) => `'${each.name()}'`);
+  return owners.length > 0 ? `${flag} is an option of ${owners.join(" and ")}` : undefined;
 }
 
 /** Handles `--rounds` for a run that has no such parameter. */
@@ -218,7 +252,11 @@ function rewritePartition(line: Line, option: GivenOption): string {
   const groups = option.value?.split(/[/|:;]/).map((group) => group.split(/[,+]/));
   const isNamed = groups?.flat().every((robot) => /^r\d+(-r\d+)?$/.test(robot));
   const rule = isNamed ? { kind: "partition", groups } : { kind: "halves" };
-  const value = JSON.stringify({ rules: [{ ...rule, untilMs: PARTITION_MS }] });
+  // A partition during the warm-up of a stream would meet no word.
+  const warmUp = valueOf(line, "--warm-up") ?? `${SETTINGS.warmUpMs.default}ms`;
+  const afterMs = isStream(line) ? parseDuration(warmUp) : undefined;
+  const untilMs = (afterMs ?? 0) + PARTITION_MS;
+  const value = JSON.stringify({ rules: [{ ...rule, afterMs, untilMs }] });
   if (valueOf(line, "--faults") === undefined) Object.assign(option, { flag: "--faults", value });
   return "a partition is a rule in the plan of --faults (see docs/robots/faults.md)";
 }
@@ -227,13 +265,12 @@ function rewritePartition(line: Line, option: GivenOption): string {
 async function rewriteOut(line: Line, option: GivenOption): Promise<string> {
   if (line.command.name() !== "sim") {
     option.flag = "--out";
-    return "use --out";
+    return `use --out${line.command.name() === "run" ? ", which writes the reconstructed secret" : ""}`;
   }
   const extension = extname(option.value ?? "").toLowerCase();
-  if (extension === ".json") option.flag = "--save-failure";
   if (extension === ".html") option.flag = "--report";
   const advice =
-    "'sim' writes a page with --report, an observer's CSV with --curve, and a failure's replay file with --save-failure";
+    "'sim' prints its results with --json, and writes a page with --report, an observer's CSV with --curve, and a failure's replay file with --save-failure";
   if (extension !== ".csv") return advice;
   const isSingleRun = valueOf(line, "--seeds") === undefined && findList(line) === undefined;
   const hasCurve = isSingleRun && protocolNames(line).some((name) => protocolOf(name)?.isObserved);

@@ -16,7 +16,7 @@ import {
 } from "../maelstrom/command.ts";
 import { NodeTestCommand } from "../maelstrom/arguments.ts";
 import { rate } from "../shared/values.ts";
-import { seedsOption } from "../shared/seed_flags.ts";
+import { parseSeed, seedsOption } from "../shared/seed_flags.ts";
 
 /** Options that cannot be combined with `--print-maelstrom`. */
 const WORKBENCH_ONLY_OPTIONS = [
@@ -57,7 +57,7 @@ export function glomersCommand(): Command {
     .option("--virtual", "run the bundled solutions in virtual time (much faster)")
     .addOption(strictOption())
     .addOption(compatOption())
-    .option("--seed <text>", "random seed, an integer (default: random)")
+    .option("--seed <text>", "random seed, an integer (default: random)", parseSeed)
     .addOption(seedsOption("a random seed"))
     .optionsGroup("Network and additional faults:")
     .addOption(nemesisOption().default([], "none"))

@@ -20,7 +20,7 @@ import { choiceOption, findExplicitOption, jsonOption } from "../shared/shared_o
 import { NodeTestCommand } from "./arguments.ts";
 import { NODES_MAX, type TestFlags } from "./request.ts";
 import { durationOption, numberInRange, rate, integerInRange } from "../shared/values.ts";
-import { seedsOption } from "../shared/seed_flags.ts";
+import { parseSeed, seedsOption } from "../shared/seed_flags.ts";
 import { durationArgument } from "../../lib/format.ts";
 import { settingOption } from "../shared/setting_options.ts";
 import { settingOf } from "../../robots/settings.ts";
@@ -55,7 +55,7 @@ export function testCommand(): Command {
     )
     .option("--rate <n>", "operations per second, in total", numberInRange(0, 1_000_000), plan.rate)
     .addOption(nemesisOption())
-    .option("--seed <text>", "random seed that reproduces a test (default: random)")
+    .option("--seed <text>", "random seed that reproduces a test (default: random)", parseSeed)
     .addOption(seedsOption("a random seed"))
     .optionsGroup("Network and faults:")
     .addOption(

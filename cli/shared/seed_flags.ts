@@ -1,5 +1,5 @@
 /**
- * The `--seeds` option of `sim`, `test` and `glomers`.
+ * The `--seed` and `--seeds` options of `sim`, `test` and `glomers`.
  *
  * @module
  */
@@ -49,6 +49,14 @@ export function seedRangeOf(
 /** Returns a random seed of at most nine digits, short enough to retype. */
 export function randomSeed(): number {
   return Math.floor(Math.random() * 1_000_000_000);
+}
+
+/** Refuses a list or a range, which would otherwise be the name of a single seed. */
+export function parseSeed(text: string): string {
+  if (!/,|\d\.\.\d/.test(text)) return text;
+  throw new InvalidArgumentError(
+    "Expected one seed. For several, use --seeds, as in sim --seeds 1..3.",
+  );
 }
 
 function countOrRange(text: string): number | SeedRange {

@@ -12,6 +12,7 @@ import {
   type NamedSetting,
   type RunMode,
 } from "../../robots/settings.ts";
+import { parseSeed } from "./seed_flags.ts";
 import { bandwidth, duration, integerInRange, rate, RenamedOption } from "./values.ts";
 
 const PLACEHOLDERS: Readonly<Record<NamedSetting["type"], string>> = {
@@ -60,6 +61,7 @@ export function settingOption(setting: NamedSetting): Option {
   if (type === "fraction") option.argParser(rate);
   if (type === "bandwidth") option.argParser(bandwidth);
   if (type === "choice") option.choices(setting.names);
+  if (name === "seed") option.argParser(parseSeed);
   return option;
 }
 

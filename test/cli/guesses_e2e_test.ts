@@ -51,6 +51,11 @@ function proposalOf(error: string): string | undefined {
 
 test.each([
   ["simulate", "sim"],
+  ["push-sum", "sim --protocol push-sum"],
+  [
+    "sim plumtree --words 2 --partition",
+    `sim --protocol plumtree --words 2 --faults '{"rules":[{"kind":"halves","afterMs":5000,"untilMs":7000}]}' --publish-every 100ms`,
+  ],
   ["sim --nodes=20", "sim --robots 20"],
   ["sim push-sum --rounds 50", "sim --protocol push-sum:rounds=50"],
   ["sim forward.mjs", "sim --protocol forward.mjs"],
@@ -91,7 +96,12 @@ test.each([
   ["simulate --nodes 10,100 --report a.html", "experiment --robots 10,100"],
   ["run --loss 0,0.2 --out secret.csv", "experiment --loss 0,0.2 --real"],
   ["sim --out a.html", "sim --report a.html"],
-  ["sim protocol.mjs --out a.json", "sim protocol.mjs --save-failure a.json"],
+  ["sim --csv a.csv", "experiment --out a.csv"],
+  ["forward.mjs --loss 0.2", "sim --protocol forward.mjs --loss 0.2"],
+  ["sim 100", "sim --robots 100"],
+  ["sim --loss 0.2 100", "sim --robots 100 --loss 0.2"],
+  ["sim --loss 0 0.2", "experiment --loss 0,0.2"],
+  ["sim --robots 10, 20, 30 --fanout 3", "experiment --robots 10,20,30 --fanout 3"],
   [
     "run --nodes 5 --secret hunter2 --redis redis://:hunter2@a",
     "run --robots 5 --secret YOUR_SECRET --redis YOUR_REDIS_URL",
@@ -102,7 +112,20 @@ test.each([
 
 test.each([
   ["sim --nodes n1,n2", "use --robots"],
-  ["sim --out a.txt", "--save-failure"],
+  ["sim --out a.json", "--json"],
+  ["sim protocol.mjs --out a.json", "--json"],
+  ["sim missing.mjs", "no such file; to simulate a protocol, pass its name or file to --protocol"],
+  ["sim --report --loss 0.2", '--report needs a value, got the flag "--loss"'],
+  ["run --seeds 5", "--seeds is an option of 'sim' and 'experiment'"],
+  ["sim --real", "--real is an option of 'experiment'"],
+  ["sim --watch", "--watch is an option of 'run'"],
+  ["experiment --report a.html", "'experiment' writes an HTML report"],
+  ["playground push-sum", "in the page"],
+  ["playground --protocol swim", "in the page"],
+  ["sim --seed 1,2,3", "--seeds"],
+  ["run --seed 1..3", "--seeds"],
+  ["sim --report a.csv", "a report is HTML"],
+  ["sim --protocol push-sum --report a --curve ./a", "name two files"],
   ["sim --partition --faults plan.json", "a rule in the plan of --faults"],
   ["sim --protocol plumtree --rounds 5", "--cool-down"],
   ["experiment --protocol push-sum,flood --rounds 5", ":rounds="],
