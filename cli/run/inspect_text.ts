@@ -6,7 +6,7 @@
 import { pluralize, ranges } from "../../lib/format.ts";
 import { hexdump, showValue } from "../../ui/terminal/printable.ts";
 import type { PlainEvent, PlainMessage, StreamRecord } from "./inspect_records.ts";
-import { describeShown } from "../../lib/gossip/appearance.ts";
+import { describeShown } from "../../lib/events.ts";
 import { describeObservedRound } from "../../lib/gossip/observed_event.ts";
 
 const WORDS_MAX = 12;

@@ -43,16 +43,22 @@ export async function prepareLocalRun(
   const { simulate } = await loadSimulator(options.simulator?.href);
   if (isAntiEntropy(scenario.protocol)) return simulate;
   const thread = new SimThread({ ...options, isMuted: true });
-  try {
-    const isDrawn = report !== undefined && scenario.robots <= DETAILED_ROBOTS_MAX;
-    const checksShow = isDrawn && options.protocolSource !== undefined;
-    const { outcome } = await thread.perform<"one">({ kind: "one", scenario, checksShow });
+  const attempt = async (checksShow: boolean): Promise<void> => {
+    const { outcome } = await thread
+      .perform<"one">({ kind: "one", scenario, checksShow })
+      .catch((error: unknown) => {
+        if (!(error instanceof WorkerExitError)) throw error;
+        const reason = `${checksShow ? "in show, " : ""}${error.message}`;
+        throw crashFailure(scenario.protocol.name, reason, repeatCommand);
+      });
     const [first] = outcome.violations;
     if (report !== undefined && first?.checker === PROTOCOL_ERROR)
       throw protocolFailure(first.what, repeatCommand);
-  } catch (error) {
-    if (!(error instanceof WorkerExitError)) throw error;
-    throw crashFailure(scenario.protocol.name, error.message, repeatCommand);
+  };
+  try {
+    await attempt(false);
+    const isDrawn = report !== undefined && scenario.robots <= DETAILED_ROBOTS_MAX;
+    if (isDrawn && options.protocolSource !== undefined) await attempt(true);
   } finally {
     await thread.terminate();
   }

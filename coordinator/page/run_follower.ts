@@ -116,6 +116,7 @@ export class RunFollower {
       directory === undefined
         ? end
         : `${end}; the full report is in ${resolve(directory, "report.html")}`,
+      endingOf(runEnd, live.tally),
     );
   }
 

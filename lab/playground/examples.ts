@@ -56,7 +56,7 @@ export const EXAMPLES: Readonly<Record<string, Example>> = {
     title: "Building a mesh",
     text: "Each robot forwards words to about D neighbors, its mesh, and only announces them to others.",
     watch: "Watch the mesh form, and carry words from round 50 on.",
-    suggestion: "Set D to 6: how many more duplicates arrive?",
+    suggestion: "Set D to 6: how many links does the mesh get?",
     settings: {
       robots: 20,
       words: 8,
@@ -78,7 +78,7 @@ export const EXAMPLES: Readonly<Record<string, Example>> = {
     text: "Each robot knows a few peers, and keeps swapping them with others.",
     watch:
       "Watch the ring become a random graph, which then forgets the robots that crash in round 15.",
-    suggestion: "Set Permanent crashes to 60%: do the survivors forget them all?",
+    suggestion: "Set Loss to 30%: does the overlay stay connected?",
     settings: {
       robots: 20,
       topology: "ring",
@@ -92,7 +92,7 @@ export const EXAMPLES: Readonly<Record<string, Example>> = {
     text: "Robots ping each other, and gossip a suspicion if a peer does not answer.",
     watch:
       "Watch one robot crash in round 10, and the suspicion, drawn as arrows, spread and become a verdict.",
-    suggestion: "Set Loss to 30%: are healthy robots suspected too?",
+    suggestion: "Set Loss to 30%: do arrows point to healthy robots too?",
     settings: { robots: 20, crash: 5, crashAtMs: 1000 },
   },
 };

@@ -27,7 +27,7 @@ export interface LessonStep {
 /** Text shown while the editor is open. */
 export const EDITING: Pick<LessonStep, "title" | "text"> = {
   title: "Edit a protocol",
-  text: "Change the code and press Run. For a short, commented template, choose the protocol “write your own”. To share your code, download it, because links omit it.",
+  text: "Change the code and press Run. To share your code, download it, because links omit it.",
 };
 
 /** The steps. `lesson_test.ts` checks their statements against the simulator. */

@@ -90,15 +90,16 @@ const PANEL = markup(`<div class="panel">
 </section>
 <div class="row faults"><button type="button" id="cut">Partition</button><button type="button" id="kill">Kill a robot</button></div>
 <section class="settings" aria-label="Settings">
-${menu("topology", "Topology", TOPOLOGIES)}
-${setting("children", "Children per robot")}${setting("degree", "Degree")}${setting("rewire", "Rewiring probability", 0.01)}${setting("links", "Links per new robot")}
 ${menu("protocol", "Protocol", PROTOCOLS)}
+${setting("loss", "Loss", 5)}
 <div class="advanced"><button type="button" id="edit"></button><p id="not-editable" class="hint">Anti-entropy is part of the engine. Choose another protocol to edit it, or write your own.</p></div>
 <div id="parameters" class="advanced" role="group" aria-label="Parameters of the protocol"></div>
+${menu("topology", "Topology", TOPOLOGIES)}
+${setting("children", "Children per robot")}${setting("degree", "Degree")}${setting("rewire", "Rewiring probability", 0.01)}${setting("links", "Links per new robot")}
 <label class="slider">Exchange<select id="exchange"><option value="push">push</option><option value="pull">pull</option><option value="push-pull">push-pull</option><option value="all">all three, side by side</option></select></label>
 ${setting("fanout", "Fanout")}
 <label class="slider" for="robots">Robots<output id="robots-shown"></output><input type="range" id="robots" min="0" max="8"></label>
-${setting("words", "Words")}${setting("publishEveryMs", "Stream: a word every", PUBLISH_STEP_MS)}${setting("loss", "Loss", 5)}${setting("duplicate", "Duplication", 5)}${setting("delayMs", "Delay", 5)}
+${setting("words", "Words")}${setting("publishEveryMs", "Stream: a word every", PUBLISH_STEP_MS)}${setting("duplicate", "Duplication", 5)}${setting("delayMs", "Delay", 5)}
 ${setting("crash", "Permanent crashes", 5)}${setting("crashAtMs", "Time of the crashes", 100)}${setting("quietMs", "Quiet period", 100)}
 <label class="slider">Seed<span class="row"><input id="seed" maxlength="40"><button type="button" id="reseed">Next seed</button></span></label>
 <button type="button" id="undo">Undo all partitions and kills</button>

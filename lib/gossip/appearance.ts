@@ -3,7 +3,6 @@
  *
  * @module
  */
-import type { HearsayEvent } from "../events.ts";
 
 /** More links than this cannot be told apart in a picture, so a robot's further ones are omitted. */
 export const LINKS_MAX = 100;
@@ -34,13 +33,6 @@ export interface AppearanceBlock {
   readonly changes: readonly AppearanceChange[];
   /** If positive, only a robot's last change in each interval of this length was kept. */
   readonly stepUs: number;
-}
-
-/** Describes the latest appearance in a `shown` event, such as `5.5; links to r1, r2`. */
-export function describeShown(appearances: HearsayEvent["appearances"]): string {
-  const { number, state, links } = appearances?.at(-1) ?? {};
-  const parts = [String(number ?? state ?? ""), links?.length && `links to r${links.join(", r")}`];
-  return parts.filter(Boolean).join("; ") || "no value and no links";
 }
 
 export function isSameAppearance(a: Appearance, b: Appearance): boolean {

@@ -161,7 +161,7 @@ export namespace hearsay {
         class Appearance {
             constructor(p?: hearsay.v1.Appearance.$Properties);
             $unknowns?: Uint8Array[];
-            agoMs: number;
+            timeMs: number;
             number?: (number|null);
             state?: (string|null);
             links: number[];
@@ -173,7 +173,7 @@ export namespace hearsay {
 
         namespace Appearance {
             interface $Properties {
-                agoMs?: (number|null);
+                timeMs?: (number|null);
                 number?: (number|null);
                 state?: (string|null);
                 links?: (number[]|null);
@@ -182,7 +182,7 @@ export namespace hearsay {
                 $unknowns?: Uint8Array[];
             }
             type $Shape = {
-              agoMs?: number|null;
+              timeMs?: number|null;
               number?: number|null;
               state?: string|null;
               links?: number[]|null;

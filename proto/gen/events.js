@@ -1113,7 +1113,7 @@ export const hearsay = $root.hearsay = (() => {
             /**
              * Properties of an Appearance.
              * @typedef {Object} hearsay.v1.Appearance.$Properties
-             * @property {number|null} [agoMs] Appearance agoMs
+             * @property {number|null} [timeMs] Appearance timeMs
              * @property {number|null} [number] Appearance number
              * @property {string|null} [state] Appearance state
              * @property {Array.<number>|null} [links] Appearance links
@@ -1133,7 +1133,7 @@ export const hearsay = $root.hearsay = (() => {
             /**
              * Narrowed shape of an Appearance.
              * @typedef {{
-             *   agoMs?: number|null;
+             *   timeMs?: number|null;
              *   number?: number|null;
              *   state?: string|null;
              *   links?: Array.<number>|null;
@@ -1161,12 +1161,12 @@ export const hearsay = $root.hearsay = (() => {
             };
 
             /**
-             * Appearance agoMs.
-             * @member {number} agoMs
+             * Appearance timeMs.
+             * @member {number} timeMs
              * @memberof hearsay.v1.Appearance
              * @instance
              */
-            Appearance.prototype.agoMs = 0;
+            Appearance.prototype.timeMs = 0;
 
             /**
              * Appearance number.
@@ -1230,8 +1230,8 @@ export const hearsay = $root.hearsay = (() => {
                     q = 0;
                 if (q > $util.recursionLimit)
                     throw $Error("max depth exceeded");
-                if (m.agoMs != null && $Object.hasOwnProperty.call(m, "agoMs") && !$Object.is(m.agoMs, 0))
-                    w.uint32(/* id 1, wireType 5 =*/13).float(m.agoMs);
+                if (m.timeMs != null && $Object.hasOwnProperty.call(m, "timeMs") && !$Object.is(m.timeMs, 0))
+                    w.uint32(/* id 1, wireType 1 =*/9).double(m.timeMs);
                 if (m.number != null && $Object.hasOwnProperty.call(m, "number"))
                     w.uint32(/* id 2, wireType 1 =*/17).double(m.number);
                 if (m.state != null && $Object.hasOwnProperty.call(m, "state"))
@@ -1286,12 +1286,12 @@ export const hearsay = $root.hearsay = (() => {
                     var u = t & 7;
                     switch (t >>>= 3) {
                     case 1: {
-                            if (u !== 5)
+                            if (u !== 1)
                                 break;
-                            if (!$Object.is(v = r.float(), 0))
-                                m.agoMs = v;
+                            if (!$Object.is(v = r.double(), 0))
+                                m.timeMs = v;
                             else
-                                delete m.agoMs;
+                                delete m.timeMs;
                             continue;
                         }
                     case 2: {

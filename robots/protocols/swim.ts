@@ -188,7 +188,8 @@ const swim: Protocol<SwimParameters, SwimData, SwimReport> = {
       show() {
         const { suspects, dead } = members.report();
         if (suspects.length > 0) return { value: "suspects a peer", links: suspects };
-        return { value: dead.length > 0 ? "declared a peer dead" : "trusts all peers" };
+        if (dead.length === 0) return { value: "trusts all peers" };
+        return { value: `declared ${dead.length === 1 ? `r${dead[0]}` : "several peers"} dead` };
       },
     };
   },

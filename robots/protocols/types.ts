@@ -138,7 +138,7 @@ export interface RobotAppearance {
    *
    * @default the robot is shaded by the words that it knows
    */
-  readonly value?: number | string | undefined;
+  readonly value?: number | string | null | undefined;
   /**
    * The numbers of the robots to which it has a link, such as its view or its parent in a tree. The
    * first 100 are drawn.

@@ -6,7 +6,13 @@
  */
 import type { Attempt } from "./attempt.ts";
 import { primaryOf, type RedisClient } from "./client.ts";
-import { decodeEvent, encodeEvent, type EventKind, type HearsayEvent } from "../../lib/events.ts";
+import {
+  decodeEvent,
+  describeShown,
+  encodeEvent,
+  type EventKind,
+  type HearsayEvent,
+} from "../../lib/events.ts";
 import { pluralize, ranges } from "../../lib/format.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { indexesOf } from "../../lib/knowledge.ts";
@@ -17,7 +23,6 @@ import { KEY_TTL_MS, type RunKeys } from "./keys.ts";
 import { entryTimeMs, RedisClock } from "./redis_clock.ts";
 import { groupSize } from "./robot_groups.ts";
 import { nextEntries } from "./scan_stream.ts";
-import { describeShown } from "../../lib/gossip/appearance.ts";
 import { describeObservedRound, observedUpdateOf } from "../../lib/gossip/observed_event.ts";
 
 /** Maximum length of the event stream: enough for a typical run, and about 25 MB at most. */

@@ -13,6 +13,8 @@ import {
   type WordSet,
 } from "../../lib/knowledge.ts";
 import { AppearanceHistory } from "../../lib/gossip/appearance.ts";
+import { type ObservedUpdate, observedUpdateOf } from "../../lib/gossip/observed_event.ts";
+import type { RunEnding } from "../../lib/gossip/result.ts";
 import { numberOf } from "../../lib/ids.ts";
 import { samplesOf } from "../../lib/gossip/measurements.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
@@ -123,6 +125,7 @@ export class EventRecording {
   #ticks = 0;
   #lastUs = 0;
   #isWritten = false;
+  #observed: ObservedUpdate | undefined;
 
   constructor(options: EventRecordingOptions) {
     this.#options = options;
@@ -181,6 +184,15 @@ export class EventRecording {
     return this.#lastUs / 1e6;
   }
 
+  /**
+   * Returns the time of the observer's last round, unless something else has cut the run short. The
+   * robots gossip until they hear of the end, but the last picture must show what the observer saw.
+   */
+  observedEndMs({ kind }: RunEnding): number | undefined {
+    const isFinal = kind === "measured" || kind === "timed-out" || this.#observed?.violation;
+    return isFinal ? this.#observed?.row.timeMs : undefined;
+  }
+
   /** Returns the index that the page gives to a message, if a block has covered it. */
   indexOf(messageId: string): number | undefined {
     return this.#writer.indexOf(messageId);
@@ -194,6 +206,7 @@ export class EventRecording {
   apply(event: HearsayEvent): void {
     const { kind } = event;
     if (kind === "planned") return this.plans.apply(event);
+    this.#observed = observedUpdateOf(event) ?? this.#observed;
     const { layout } = this.#options;
     const node = layout === undefined ? event.robot : groupOf(layout, event.robot);
     // Of the events about one member, only a win changes how its group is displayed.
@@ -286,9 +299,9 @@ export class EventRecording {
       : undefined;
   }
 
-  #bufferAppearances({ robot, atMs, appearances }: HearsayEvent): void {
-    for (const { agoMs, number, state, links, hasMoreLinks } of appearances ?? []) {
-      const atUs = this.#toElapsedUs((atMs ?? 0) - (agoMs ?? 0));
+  #bufferAppearances({ robot, appearances }: HearsayEvent): void {
+    for (const { timeMs, number, state, links, hasMoreLinks } of appearances ?? []) {
+      const atUs = Math.max(0, Math.ceil(1000 * (timeMs ?? 0)));
       const value = number ?? state ?? undefined;
       this.#lastUs = Math.max(this.#lastUs, atUs);
       this.#appearances.add(atUs, numberOf(robot), {

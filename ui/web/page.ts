@@ -17,7 +17,7 @@ export const PAGES = {
   runReport: { name: "Run report", guide: "docs/robots/run.md" },
   simulationReport: { name: "Simulation report", guide: "docs/lab/simulate.md" },
   experiment: { name: "Experiment", guide: "docs/lab/experiments.md" },
-  playground: { name: "Playground", guide: "docs/lab/tutorial.md" },
+  playground: { name: "Playground", guide: "docs/lab/playground.md" },
   results: { name: "Test results", guide: "docs/workbench/workloads.md" },
   testReport: { name: "Test report", guide: "docs/workbench/workloads.md" },
   checkReport: { name: "Check report", guide: "docs/workbench/check.md" },

@@ -47,6 +47,6 @@ export class AppearanceReporter implements Part {
     if (!isDue && isSameAppearance(this.#reported!, appearance)) return;
     this.#reported = appearance;
     this.#reportedAtMs = atMs;
-    this.#context.reporter.recordAppearance(atMs, appearance);
+    this.#context.reporter.recordAppearance(atMs - this.#context.run.startedAtMs, appearance);
   }
 }

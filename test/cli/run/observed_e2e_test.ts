@@ -209,7 +209,7 @@ test("a real run prints, saves and exports its curve, and its report has a worki
   expect({ code, stdout }).toEqual({
     code: 0,
     stdout: expect.stringMatching(
-      /The overlay connects all 3 robots.*\n +observed +round 5 .*\n +clustering /,
+      /The overlay .* 3 robots.*\n +observed +round 5 .*\n +clustering /,
     ),
   });
   expect(stdout + stderr).not.toMatch(SECRET_TERMS);

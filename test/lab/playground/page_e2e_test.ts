@@ -164,7 +164,7 @@ describe("playground", () => {
     await page.selectOption("#protocol", "rumor");
     await page.fill("#robots", "1");
     await page.selectOption("#topology", "random-regular");
-    await eventually(async () => (await shown()) === "degree,k,fanout");
+    await eventually(async () => (await shown()) === "k,fanout,degree");
     await page.fill("#degree", "3");
     expect(await page.textContent("#problem:not(:empty)")).toBe(
       "Cannot use these settings: in the topology random-regular, an odd degree needs an even number of robots, got 5.",
@@ -584,7 +584,7 @@ describe("playground editor", () => {
 
   it.for([
     { stream: 200, text: "Delivered: 100%" },
-    { stream: 0, text: "every robot got the secret" },
+    { stream: 0, text: "99% after" },
   ])("shows a draft's words beside its observer's numbers: $text", async ({ stream, text }) => {
     const { page } = await open(`protocol=flood&isEditing=true&publishEveryMs=${stream}`);
     await runDraft(

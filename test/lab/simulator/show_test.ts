@@ -132,7 +132,9 @@ describe("a protocol file", () => {
     expect(await codeOf("experiment", "--seeds", "1", "--out", join(cwd, "out.csv"))).toBe(0);
     const { code, stderr } = await hearsayInProcess(["sim", "--protocol", file, ...report]);
     expect(code).toBe(2);
-    expect(stderr.match(/different without show.*mine\.ts:6/g)).toHaveLength(1);
+    expect(
+      stderr.match(/different without show.*mine\.ts:6.*repeat with.* --report /g),
+    ).toHaveLength(1);
   });
 });
 

@@ -5,6 +5,7 @@ import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
+import { openRunPage } from "../../../coordinator/page/run_page.ts";
 import type { RunResult } from "../../../coordinator/results/run_result.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
 import { finish, protocolWith, setUp } from "../../e2e/protocols/fixture.ts";
@@ -15,6 +16,7 @@ import {
 } from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
 import { hearsay, tempDirectory } from "../../support/hearsay.ts";
+import { redisUrl } from "../../support/redis.ts";
 import { byTier } from "../../support/runs.ts";
 
 let browser: Browser;
@@ -86,6 +88,22 @@ test("a report counts the robots in each state, and takes a state's name as text
   await expectFitsWithWideFont(page);
 });
 
+test("a state is gray only if all robots have one, and close numbers get enough digits", async () => {
+  const file = join(tempDirectory(), "p.mjs");
+  const value = '[null, "leader", 1e6 + 1, 1e6 + 3][robot.id - 1]';
+  writeFileSync(
+    file,
+    protocolWith(`return { onMessage() {}, show: () => ({ value: ${value} }) };`),
+  );
+  const page = await simulated(`--protocol ${file} --robots 4`);
+  expect(await legendAfter(page)).toEqual([
+    "leader: 1",
+    "10000011000003",
+    "now 1000001 to 1000003",
+  ]);
+  expect(await page.getAttribute(".appearances .state", "style")).toContain("rgb");
+});
+
 test("a report of an overlay counts the links to dead robots as the observer does", async () => {
   const flags =
     "--protocol cyclon:size=3:swap=2:rounds=21 --robots 24 --topology ring --crash 0.25 --crash-at 2s";
@@ -107,8 +125,7 @@ const WATCHED = {
   },
   swim: {
     reported: "report.dead.length",
-    sentenceOf: (dead: number) =>
-      `State: ${dead > 0 ? "declared a peer dead" : "trusts all peers"}.`,
+    sentenceOf: (dead: number) => `State: ${dead > 0 ? "declared r1 dead" : "trusts all peers"}.`,
     legend: /^trusts all peers: \d/,
   },
 };
@@ -168,10 +185,10 @@ for (const [rows, tier] of byTier<[keyof typeof WATCHED, number]>(
     },
   );
 
-test("the report of a real run ends with the last change of a value that never settles", async () => {
+test("the pages of a real run end with the observer's last round, although the robots went on", async () => {
   const { run, cwd, name } = await setUp({
-    "p.mjs": `export default { parameters: { rounds: 10 },
-      observe: () => (reports) => ({ r1: reports.get(1), r2: reports.get(2) }),
+    "p.mjs": `export default {
+      observe: () => (reports, round) => ({ r1: reports.get(1), r2: reports.get(2), done: round >= 10 }),
       start(robot) { let inputs = 0; return {
         onTick() { inputs += 1; robot.send(3 - robot.id, "ping"); },
         onMessage() { inputs += 1; },
@@ -180,10 +197,16 @@ test("the report of a real run ends with the last change of a value that never s
       }; } };`,
   });
   const { observation } = await finish(run("--protocol p.mjs --robots 2"));
-  const page = await openReport(join(cwd, "runs", name, "report.html"));
-  expect(await describeRobots(page, 2)).toEqual(
-    Object.entries(observation!.values).map(([robot, value]) => `${robot} is up. Value: ${value}.`),
-  );
+  const address = { host: "127.0.0.1", port: 0 };
+  const server = await openRunPage({ run: name, redisUrl: redisUrl(), control: false, ...address });
+  onTestFinished(() => server.close());
+  const live = await open(server.url);
+  await live.waitForSelector("#status:has-text('done')");
+  await live.press("#axis", "End");
+  for (const page of [live, await openReport(join(cwd, "runs", name, "report.html"))])
+    expect(await describeRobots(page, 2)).toEqual(
+      Object.entries(observation!.values).map(([id, value]) => `${id} is up. Value: ${value}.`),
+    );
 });
 
 test("a real run ends with one error if show fails, unless its robots are not drawn", async () => {

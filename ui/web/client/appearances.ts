@@ -10,6 +10,9 @@ import type {
   AppearanceChange,
 } from "../../../lib/gossip/appearance.ts";
 
+/** With more states than this, a legend lists only the most frequent ones of the moment. */
+export const LISTED_STATES_MAX = 6;
+
 export class Appearances {
   /** Maps each state to its rank, which selects its color and shape, and never changes. */
   readonly states = new Map<string, number>();
@@ -21,6 +24,7 @@ export class Appearances {
   stepS = 0;
   /** The changes of each robot, by its number. */
   readonly #changes = new Map<number, AppearanceChange[]>();
+  #nextRank = 1;
 
   /** Whether any robot has shown a number or a state. */
   get hasValues(): boolean {
@@ -29,24 +33,38 @@ export class Appearances {
 
   add({ changes, stepUs }: AppearanceBlock): void {
     this.stepS = stepUs / 1e6;
-    // Maps each new state to the number of robots that start in it.
+    // Counts how often robots have entered each new state.
     const newStates = new Map<string, number>();
+    const firstValues: Appearance["value"][] = [];
     for (const change of changes) {
       const [, robot, { value, links }] = change;
-      const isFirst = !this.#changes.has(robot);
-      if (isFirst) this.#changes.set(robot, []);
+      if (!this.#changes.has(robot)) {
+        this.#changes.set(robot, []);
+        firstValues.push(value);
+      }
       this.#changes.get(robot)!.push(change);
       this.hasLinks ||= links !== undefined;
       if (typeof value === "number") {
         this.lowest = Math.min(this.lowest, value);
         this.highest = Math.max(this.highest, value);
       } else if (value !== undefined && !this.states.has(value)) {
-        newStates.set(value, (newStates.get(value) ?? 0) + Number(isFirst));
+        newStates.set(value, (newStates.get(value) ?? 0) + 1);
       }
     }
-    // The state in which most robots start gets the first rank, which is gray, so that changes stand out.
-    for (const [state] of [...newStates].sort((a, b) => b[1] - a[1]))
-      this.states.set(state, this.states.size);
+    const states = [...newStates.keys()];
+    // The state in which most robots start is gray, so that changes stand out. Robots without a value
+    // are gray too, and must not seem to be in that state.
+    const canBeGray =
+      this.states.size === 0 && changes.every(([, , { value }]) => value !== undefined);
+    const starts = Map.groupBy(firstValues, (value) => value);
+    const gray = states.find(
+      (state) => canBeGray && 2 * (starts.get(state)?.length ?? 0) > firstValues.length,
+    );
+    if (gray !== undefined) this.states.set(gray, 0);
+    // Of many states, the frequent ones get consecutive ranks, whose shapes and colors differ most.
+    if (states.length > LISTED_STATES_MAX)
+      states.sort((a, b) => newStates.get(b)! - newStates.get(a)!);
+    for (const state of states) if (state !== gray) this.states.set(state, this.#nextRank++);
   }
 
   /**
@@ -57,6 +75,13 @@ export class Appearances {
     const changes = this.#changes.get(robot) ?? [];
     const count = binarySearch(changes.length, (i) => changes[i]![0] / 1e6 > atS);
     return changes[Math.max(0, count - 1)]?.[2] ?? {};
+  }
+
+  /** The significant digits that tell the ends of the range apart. Few ranges need more than three. */
+  get digits(): number {
+    const { lowest, highest } = this;
+    const ratio = Math.max(Math.abs(lowest), Math.abs(highest)) / (highest - lowest);
+    return Number.isFinite(ratio) ? Math.min(15, Math.max(3, Math.ceil(Math.log10(ratio)) + 1)) : 3;
   }
 
   /** Returns the position of a number on the color scale, from 0 to 1. */

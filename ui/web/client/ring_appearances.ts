@@ -8,6 +8,7 @@
 import { formatDuration, formatThousands, pluralize } from "../../../lib/format.ts";
 import { LINKS_MAX } from "../../../lib/gossip/appearance.ts";
 import { numberOf } from "../../../lib/ids.ts";
+import { LISTED_STATES_MAX } from "./appearances.ts";
 import { element } from "./dom.ts";
 import type { Edge } from "./graph_layout.ts";
 import { LABELED_RADIUS_MIN, type RingLayout } from "./ring_layout.ts";
@@ -36,9 +37,6 @@ const SHAPES = [
   "M0-1.3 1.25.8H-1.25z",
   "M0 1.3 1.25-.8H-1.25z",
 ];
-
-/** With more states than this, the legend lists only the most frequent ones of the moment. */
-const LISTED_STATES_MAX = 6;
 
 /** The radius in pixels from which a robot has room for its name above its number. */
 const TWO_LINES_RADIUS_MIN = 18;
@@ -183,7 +181,11 @@ export function drawValues(
       const name = metadata.nodes[robot]!;
       const hasTwoLines = !isState && radius >= TWO_LINES_RADIUS_MIN;
       if (hasTwoLines) write(name, 0.45, -0.5);
-      write(isState ? name : formatValue(value, 3), isState ? 0.62 : 0.66, hasTwoLines ? 0.15 : 0);
+      write(
+        isState ? name : formatValue(value, appearances.digits),
+        isState ? 0.62 : 0.66,
+        hasTwoLines ? 0.15 : 0,
+      );
     }
     context.restore();
   }
@@ -192,18 +194,18 @@ export function drawValues(
 /** Returns the entries of the legend, with the counts of the moment. */
 export function pictureLegend({ metadata, robots }: RunData, picture: Picture): HTMLElement[] {
   const { appearances, total } = robots;
-  const { lowest, highest, states, stepS } = appearances;
+  const { lowest, highest, states, stepS, digits } = appearances;
   const entries = stateEntries(states, picture);
   if (lowest <= highest) {
     const numbers = picture.values.filter((value) => typeof value === "number");
     const range = new Set(
-      [Math.min(...numbers), Math.max(...numbers)].map((n) => formatValue(n, 4)),
+      [Math.min(...numbers), Math.max(...numbers)].map((n) => formatValue(n, digits + 1)),
     );
     const scale = element("i", "", "scale");
     const stops = [0, 0.25, 0.5, 0.75, 1].map(scaleColor);
     scale.style.background = `linear-gradient(to right, ${stops.join()})`;
     const entry = element("li");
-    entry.append(formatValue(lowest, 4), scale, formatValue(highest, 4));
+    entry.append(formatValue(lowest, digits + 1), scale, formatValue(highest, digits + 1));
     entries.push(entry);
     if (numbers.length > 0) entries.push(element("li", `now ${[...range].join(" to ")}`));
   }
@@ -211,8 +213,11 @@ export function pictureLegend({ metadata, robots }: RunData, picture: Picture): 
     entries.push(legendEntry("M0-1A1 1 0 1 1-1 0", "arc", `${unitOf(metadata)}s known`));
   const broken = picture.links.filter(({ isBroken }) => isBroken).length;
   const intact = picture.links.length - broken;
+  const mutual = picture.links.filter(({ isBroken, isMutual }) => isMutual && !isBroken).length;
+  const mutualNote =
+    mutual > 0 && mutual < intact ? `, ${formatThousands(mutual)} of them mutual` : "";
   if (intact > 0 || (appearances.hasLinks && !appearances.hasValues))
-    entries.push(legendEntry("M-1.3 0h2.6", "link", describeLinks(intact)));
+    entries.push(legendEntry("M-1.3 0h2.6", "link", describeLinks(intact) + mutualNote));
   if (broken > 0) {
     const cut = metadata.faults.length > 0 ? " or cut off" : "";
     const text = `${describeLinks(broken)} to robots that are down${cut}`;
@@ -223,12 +228,12 @@ export function pictureLegend({ metadata, robots }: RunData, picture: Picture): 
   return entries;
 }
 
-/** Writes a number with `digits` significant digits, but does not round its integer part. */
-export function formatValue(value: number, digits = 6): string {
+/** Writes a number with `digits` significant digits, or with one decimal if that takes more. */
+export function formatValue(value: number, digits: number): string {
   const magnitude = Math.abs(value);
-  if (magnitude >= 1e6 || (magnitude < 0.01 && value !== 0))
+  if (magnitude >= 10 ** Math.max(6, digits) || (magnitude < 0.01 && value !== 0))
     return value.toExponential(digits - 1).replace(/\.?0*e\+?/, "e");
-  return String(Number(value.toPrecision(Math.max(digits, magnitude.toFixed(0).length))));
+  return String(Number(value.toPrecision(Math.max(digits, magnitude.toFixed(0).length + 1))));
 }
 
 function describeLinks(count: number): string {
@@ -240,7 +245,9 @@ function stateEntries(states: ReadonlyMap<string, number>, { values }: Picture):
   const counts = new Map(isShort ? [...states.keys()].map((state) => [state, 0]) : []);
   for (const value of values)
     if (typeof value === "string") counts.set(value, (counts.get(value) ?? 0) + 1);
-  const rest = isShort ? [...counts] : [...counts].sort((a, b) => b[1] - a[1]);
+  const rest = isShort
+    ? [...counts]
+    : [...counts].sort((a, b) => b[1] - a[1] || states.get(a[0])! - states.get(b[0])!);
   const listed = rest.splice(0, rest.length > LISTED_STATES_MAX ? LISTED_STATES_MAX - 1 : Infinity);
   const entries = listed.map(([state, count]) => {
     const { shape, color } = markOf(states.get(state)!);
