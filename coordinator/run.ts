@@ -50,6 +50,7 @@ export class Run {
   async perform(): Promise<RunOutcome> {
     let attempt = this.#attempt;
     if (attempt === undefined) throw new Error("cannot start the run: call prepare() first");
+    let outcome: RunOutcome | undefined;
     try {
       while ((await attempt.gossip()) === "lost") {
         const next = await createNextAttempt(attempt.context, attempt.faults);
@@ -58,13 +59,14 @@ export class Run {
         await distribute(next);
       }
       await attempt.finish();
-      return await writeResults(attempt);
+      outcome = await writeResults(attempt);
+      return outcome;
     } catch (error) {
       // The robots must not continue without their coordinator.
       this.#termination.settle({ cause: "error", reason: explainError(error) });
       throw error;
     } finally {
-      await closeRun(attempt);
+      await closeRun(attempt, outcome);
     }
   }
 

@@ -4,6 +4,7 @@
  * @module
  */
 import { pieceName } from "../../lib/knowledge.ts";
+import { describeObservedAnswer } from "../../lib/gossip/answer.ts";
 import { describeStream, type WordStream } from "../../lib/gossip/deliveries.ts";
 import { describeLoss, describeStreamResult } from "../../coordinator/results/run_result.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
@@ -97,7 +98,7 @@ const STATE_STYLES: Readonly<Record<RobotStatus["state"], TextStyle>> = {
 /** Formats a run's status as lines of text. Uses color if `stream` is a terminal. */
 function describeStatus(status: RunStatus, stream: Output): string[] {
   const ended = hasEnded(status.state);
-  const { config, observation, declaredSizes } = status;
+  const { config, observation, declaredSizes, ending } = status;
   const unit = hasWords(config) ? pieceName(config) : undefined;
   const rows = status.processes.map((robot) =>
     row(robot, ended || robot.state === "crashed", unit !== undefined),
@@ -113,6 +114,9 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
       .map(printable),
     ...(status.needsCoordinator ? [`coordinator ${coordinatorText(status, stream)}`] : []),
     ...[
+      ...(observation?.answer && ending && ending.kind !== "failed"
+        ? [`answer      ${describeObservedAnswer(ending, observation)}`]
+        : []),
       `config      ${configText(status)}`,
       ...(observation ? [`progress    ${describeRound(config, observation.curve.at(-1))}`] : []),
       ...(unit

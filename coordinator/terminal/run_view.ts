@@ -52,7 +52,8 @@ export interface RunDisplay {
   note(line: string): void;
   /** Called when new events arrive, and periodically even if none arrive. */
   update(view: RunView, events: readonly HearsayEvent[]): void;
-  close(): void;
+  /** @param outcome The outcome whose summary is printed next, if any. */
+  close(outcome?: RunOutcome): void;
 }
 
 export interface RunOutcome {

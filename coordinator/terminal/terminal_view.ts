@@ -5,7 +5,7 @@
  * @module
  */
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
-import type { RunView, RunDisplay } from "./run_view.ts";
+import type { RunView, RunDisplay, RunOutcome } from "./run_view.ts";
 import { Cursor, type Signals } from "../../ui/terminal/cursor.ts";
 import { knownFraction } from "./footer.ts";
 import { frame } from "./frame.ts";
@@ -15,6 +15,7 @@ import { Painter } from "../../ui/terminal/painter.ts";
 import type { Terminal } from "../../ui/terminal/terminal.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 import { WordRevealer } from "./secret_lines.ts";
+import { summaryHeight } from "./summary.ts";
 import { Trail } from "./trail.ts";
 import { COLUMNS_DEFAULT, columnsOf, wrapLine } from "../../ui/terminal/wrap.ts";
 
@@ -24,8 +25,8 @@ const FRAME_MS = 100;
 /** Height to assume if the terminal does not report its size. */
 const ROWS_DEFAULT = 24;
 
-/** Height of a plain run's summary, including the blank line above it. */
-const SUMMARY_LINES = 9;
+/** The last frame keeps its title, ten robots and the progress, however long the summary is. */
+const LAST_FRAME_LINES_MIN = 7;
 
 export interface TerminalViewOptions {
   readonly glyphs: Glyphs;
@@ -84,15 +85,15 @@ export class TerminalView implements RunDisplay {
     this.#draw();
   }
 
-  close(): void {
+  close(outcome?: RunOutcome): void {
     clearInterval(this.#timer);
-    this.#draw(true);
+    this.#draw(true, outcome);
     this.#view = undefined;
     this.#painter.leave();
     this.#cursor.show();
   }
 
-  #draw(isLast = false): void {
+  #draw(isLast = false, outcome?: RunOutcome): void {
     const view = this.#view;
     if (view === undefined) return;
     const { glyphs, color } = this.#options;
@@ -101,11 +102,12 @@ export class TerminalView implements RunDisplay {
       this.#trail.add(knownFraction(view), nowMs);
     const columns = this.#terminal.columns || COLUMNS_DEFAULT;
     const rows = this.#terminal.rows || ROWS_DEFAULT;
+    const summaryLines = outcome ? summaryHeight(outcome, glyphs, columns) : 0;
     const lines = frame(view, {
       // Leave the last column empty, because some terminals wrap a full line.
       columns: columns - 1,
       // Reserve the last line for the cursor, and room for the summary below the last frame.
-      lines: (isLast ? Math.min(rows, Math.max(rows, ROWS_DEFAULT) - SUMMARY_LINES) : rows) - 1,
+      lines: Math.min(rows - 1, Math.max(LAST_FRAME_LINES_MIN, rows - 1 - summaryLines)),
       nowMs,
       trail: this.#trail.samples,
       glyphs,

@@ -310,6 +310,7 @@ function createObserver(nodeCount: number, timeoutMs: number) {
       ...NO_NUMBERS,
       ...traffic,
       done: timeMs >= warmUpMs + TRAFFIC_TIMEOUTS * timeoutMs,
+      answer: traffic && `Each node sends ${traffic.kb_per_s.toFixed(1)} kB of gossip per second`,
       note: `no node has crashed; for detection times, use ${crashOne}`,
     };
   };
@@ -359,7 +360,9 @@ function observeDetection(nodeCount: number) {
     }
     const pfail_s = mean([...crashes.values()].map(({ pfailS }) => pfailS));
     const fail_s = mean([...crashes.values()].map(({ failS }) => failS));
-    if (isMajority(reports.size, nodeCount)) return { pfail_s, fail_s, done: fail_s !== undefined };
+    const done = fail_s !== undefined;
+    const answer = done && `All running nodes flagged a crash as FAIL after ${fail_s.toFixed(1)} s`;
+    if (isMajority(reports.size, nodeCount)) return { pfail_s, fail_s, done, answer };
     const note = "the running nodes are no majority, so they cannot agree on a failure";
     return { pfail_s, fail_s: undefined, done: pfail_s !== undefined, note };
   };

@@ -55,7 +55,7 @@ export function robotTarget(
   };
 }
 
-export function describeSize(scenario: RobotScenario, { showsRounds = true } = {}): string {
+export function describeSize(scenario: RobotScenario, { isTitle = false } = {}): string {
   const { robots, words, fileBytes, protocol, plan, skippedTicks = [] } = scenario;
   const secret = fileBytes
     ? `${pluralize(words, "chunk")} of a file of ${pluralize(fileBytes, "byte")}`
@@ -63,10 +63,8 @@ export function describeSize(scenario: RobotScenario, { showsRounds = true } = {
   const parts = [
     pluralize(robots, "robot"),
     ...(hasWords(scenario) ? [secret] : []),
-    ...(protocol.isObserved && showsRounds
-      ? [pluralize(lastObservedRound(scenario), "round")]
-      : []),
-    pluralize(plan.rules.length, "fault rule"),
+    ...(protocol.isObserved && !isTitle ? [pluralize(lastObservedRound(scenario), "round")] : []),
+    isTitle && plan.rules.length === 0 ? "no faults" : pluralize(plan.rules.length, "fault rule"),
   ];
   if (skippedTicks.length > 0) parts.push(`${pluralize(skippedTicks.length, "tick")} skipped`);
   return parts.join(", ");

@@ -29,7 +29,12 @@ export function describeAnswer(run: AnsweredRun, robots: number): string {
     return describeObservedAnswer(ending, observation);
   if (ending.kind === "failed") return `The run failed: ${ending.reason}`;
   if (deliveries !== undefined)
-    return qualify(ending, deliveries ? describeStreamAnswer(deliveries, robots) : NO_DELIVERIES);
+    return qualify(
+      ending,
+      deliveries
+        ? describeStreamAnswer(deliveries, countRobots(deliveries.survivors, robots))
+        : NO_DELIVERIES,
+    );
   if (!measurements)
     return ending.kind === "won"
       ? `${ending.winner} reconstructed the secret`
@@ -61,14 +66,14 @@ export function answersConvergence({
   return observation === undefined && Boolean(measurements?.all) !== Boolean(diedOut);
 }
 
-/** Says how much of a stream has arrived, and how fast. */
+/** Says how much of a stream has arrived at `who`, and how fast. */
 export function describeStreamAnswer(
-  deliveries: Pick<DeliveryMeasurements, "delivered" | "isCutOff" | "p50Ms" | "survivors">,
-  robots: number,
+  deliveries: Pick<DeliveryMeasurements, "delivered" | "isCutOff" | "p50Ms">,
+  who: string,
 ): string {
-  const { p50Ms, survivors } = deliveries;
+  const { p50Ms } = deliveries;
   const latency = p50Ms === null ? "" : `, with a median latency of ${formatLatency(p50Ms)}`;
-  return `${countRobots(survivors, robots)} received ${formatDelivered(deliveries)} of the words${latency}`;
+  return `${capitalize(who)} received ${formatDelivered(deliveries)} of the words${latency}`;
 }
 
 /** Returns a phrase such as `10 robots`, or `8 survivors` if some of the `robots` crash for good. */

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { describeObservedAnswer } from "../gossip/answer.ts";
 import { type DeliveryMeasurements, P50_INDEX, P99_INDEX } from "../gossip/deliveries.ts";
 import { type GossipMeasurements, MOMENTS, type Reading } from "../gossip/measurements.ts";
 import { type FaultPlan, NO_FAULTS } from "../faults/plan.ts";
@@ -121,6 +122,8 @@ export class TallyData {
   protocolError: SeedFailure | undefined;
   resultSums: ResultSums = { endings: {}, messages: { sent: 0 }, payloadMessages: 0 };
   lastEnding: RunEnding | undefined;
+  /** The observer's answer in the first run, as an example for a sweep. */
+  first: { readonly seed: string; readonly answer: string | undefined } | undefined;
   /** The names and notes of all observed runs, and the curve and the answer if there is only one. */
   observed: Pick<RunObservation, "names" | "notes" | "curve" | "answer"> | undefined;
   readonly observedSums: ObservedSums = new Map();
@@ -219,6 +222,10 @@ export class Tally extends TallyData {
     this.lastEnding = outcome.result?.ending;
     const { observation } = outcome.result ?? {};
     if (observation) this.#addObserved(observation, observedSumsOf(observation.values));
+    this.first ??= {
+      seed: scenario.seed,
+      answer: observation?.answer && describeObservedAnswer(this.lastEnding!, observation),
+    };
     for (const [name, count] of Object.entries(outcome.counters ?? {}))
       increase(this.counterSums, name, count);
     const [violation] = outcome.violations;
@@ -243,6 +250,7 @@ export class Tally extends TallyData {
     this.runsStillActive += other.runsStillActive;
     this.resultSums = sumOf(this.resultSums, other.resultSums);
     this.lastEnding = other.lastEnding ?? this.lastEnding;
+    this.first ??= other.first;
     if (other.observed) this.#addObserved(other.observed, other.observedSums);
     if (other.runs > 0) this.lastTraceHash = other.lastTraceHash;
     this.#sumHash(...other.hashSum);

@@ -149,11 +149,11 @@ function describeOverlay(views: Views, knownBy: Views, robotCount: number, deadL
         if (unreached.delete(peer)) queue.push(peer);
     }
   }
-  const who = pluralize(views.size, views.size < robotCount ? "survivor" : "robot");
+  const who = pluralize(views.size, views.size < robotCount ? "running robot" : "robot");
   if (parts > 1) return `The overlay of ${who} is split into ${pluralize(parts, "part")}`;
   const links = Number(mean([...knownBy.values()].map((list) => list.length)).toFixed(1));
   const dead =
-    deadLinks > 0 ? `, but still has ${pluralize(deadLinks, "link")} to dead robots` : "";
+    deadLinks > 0 ? `, but still has ${pluralize(deadLinks, "link")} to robots that are down` : "";
   return `The overlay connects ${views.size > 1 ? "all " : ""}${who}${dead || `, with ${pluralize(links, "link")} each on average`}`;
 }
 

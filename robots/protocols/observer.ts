@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { formatThousands, pluralize, quote } from "../../lib/format.ts";
+import { capitalize, formatThousands, pluralize, quote } from "../../lib/format.ts";
 import { describeStreamEnd, publishAtMs } from "../../lib/gossip/deliveries.ts";
 import {
   CURVE_COLUMNS,
@@ -162,7 +162,10 @@ export class ObserverRunner {
   }
 
   #call(reports: Map<number, unknown>, round: number, timeMs: number): Record<string, unknown> {
-    if (reports.size === 0) return { note: `no robot was up in round ${formatThousands(round)}` };
+    if (reports.size === 0) {
+      const note = `no robot was up in round ${formatThousands(round)}`;
+      return { note, answer: capitalize(note) };
+    }
     const observer = (this.#observer ??= this.#createObserver());
     const result: unknown = observer(reports, round, timeMs);
     if (isObject(result) && !(Symbol.iterator in result)) return result;
@@ -262,9 +265,12 @@ export class ObserverRunner {
 
 /** Reads a text that may be absent or `false`, as in `count > 1 && "two leaders"`. */
 function textOf(key: string, value: unknown): string | undefined {
-  if (value === undefined || value === null || value === false || value === "") return undefined;
+  if (value === undefined || value === null || value === false) return undefined;
   if (typeof value !== "string")
     throw new Error(`${key} must be a string, or false if there is none, got ${quote(value)}`);
-  const line = value.slice(0, TEXT_CHARACTERS_MAX).replaceAll(/\p{Cc}+/gu, " ");
-  return value.length > TEXT_CHARACTERS_MAX ? `${line}…` : line;
+  const line = value
+    .slice(0, TEXT_CHARACTERS_MAX)
+    .replaceAll(/\p{Cc}+/gu, " ")
+    .trim();
+  return line && value.length > TEXT_CHARACTERS_MAX ? `${line}…` : line || undefined;
 }

@@ -76,7 +76,7 @@ const pushSum: Protocol<PushSumParameters, PushSumData, number> = {
       const spread = (highest - lowest) / scale;
       const done = spread < epsilon;
       if (!done && round < rounds) return { error, spread, done };
-      const noun = estimates.size < robotCount ? "survivor" : "robot";
+      const noun = estimates.size < robotCount ? "running robot" : "robot";
       const who = pluralize(estimates.size, noun);
       const after = `after ${pluralize(round, "round")}`;
       // These digits are enough to tell a wrong estimate from the mean.

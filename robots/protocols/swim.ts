@@ -230,9 +230,12 @@ const swim: Protocol<SwimParameters, SwimData, SwimReport> = {
           `with observeEvery, times can be off by ${(observeEvery * intervalMs) / 1000} s`,
         );
       }
+      const isTooShort = outages.size > 0 && detection.detected === undefined;
       const answer =
         (done || round === rounds) &&
-        describeVerdicts(reports, outages, timeMs) +
+        (isTooShort
+          ? `No robot has been down long enough for a verdict after ${timeMs / 1000} s`
+          : describeVerdicts(reports, outages, timeMs)) +
           describeMistakes(reports, mistakes.false_verdicts);
       return { ...detection, ...mistakes, done, answer, note: notes.join("; ") };
     };
@@ -401,17 +404,20 @@ function describeVerdicts(
   if (outages.size === 0) return `No robot is down after ${timeMs / 1000} s`;
   const down = [...outages.keys()];
   const whom = down.length === 1 ? `r${down[0]}` : `the ${pluralize(down.length, "crashed robot")}`;
-  const survivors = pluralize(reports.size, "survivor");
+  const survivors = pluralize(reports.size, hasRestarts(reports) ? "running robot" : "survivor");
   const aware = [...reports.values()].filter(
     ({ dead }) => dead.filter((id) => outages.has(id)).length === down.length,
   );
+  const lastMs = [...outages.values()].reduce((max, { sinceMs }) => Math.max(max, sinceMs), 0);
+  const age = lastMs > 0 ? `, ${(timeMs - lastMs) / 1000} s after the last crash` : "";
   if (aware.length < reports.size)
-    return `${aware.length.toLocaleString("en-US")} of ${survivors} had declared ${whom} dead when the run ended at ${timeMs / 1000} s`;
+    return `${aware.length.toLocaleString("en-US")} of ${survivors} had declared ${whom} dead when the run ended at ${timeMs / 1000} s${age}`;
   let slowestS = 0;
   for (const { verdictS } of outages.values()) slowestS = Math.max(slowestS, verdictS!);
-  const time = [...outages.values()].some(({ sinceMs }) => sinceMs > 0)
-    ? `within ${slowestS} s of ${down.length === 1 ? "its" : "each"} crash`
-    : `after ${slowestS} s`;
+  const time =
+    lastMs > 0
+      ? `within ${slowestS} s of ${down.length === 1 ? "its" : "each"} crash`
+      : `after ${slowestS} s`;
   return `${reports.size > 1 ? "All " : ""}${survivors} declared ${whom} dead ${time}`;
 }
 

@@ -217,6 +217,7 @@ test("a real run prints, saves and exports its curve, and its report has a worki
   const { result } = JSON.parse(read("run.json")) as { result: RunResult };
   expect(read("curve.csv")).toBe(curveCsv(result.observation!));
   expect(await output("export", run)).toContain(read("curve.csv"));
+  expect(await output("status", run)).toContain(`\nanswer      The overlay connects all 3 robots`);
 
   const page = await openReport(join(dir, run, "report.html"));
   expect(await page.locator(".curves figure").count()).toBe(result.observation!.names.length);
@@ -228,6 +229,17 @@ test("a real run prints, saves and exports its curve, and its report has a worki
   expect(await page.innerText("#setup")).toContain("ring at the start, after which");
   await expectAccessible(page);
   await expectSimulates(await page.innerText("#sim-command"));
+});
+
+test("a real run starts its summary with the observer's violation", async () => {
+  const cwd = tempDirectory();
+  writeFileSync(
+    join(cwd, "p.mjs"),
+    `export default { parameters: { rounds: 2 }, start: () => ({ report: () => 1 }),
+      observe: () => () => ({ violation: "two leaders" }) };`,
+  );
+  const args = ["run", ...onSharedRedis(freshRun(), cwd), "--protocol", "p.mjs", "--robots", "1"];
+  expect((await hearsay(args, { cwd })).stdout).toContain("The run failed: two leaders\n");
 });
 
 test("shortens the simulation of a run that could outlast virtual time", async () => {
@@ -260,6 +272,7 @@ test.each([
     expect(await hearsayInProcess(args.split(" "), { cwd })).not.toMatchObject({ code: 2 });
     const page = await openReport(join(cwd, "a.html"));
     expect(await page.innerText("h1")).toBe(verdict);
+    expect(await page.title()).toMatch(new RegExp(`^${verdict} · seed 1, .*, no faults`));
     expect(await page.innerText(".curves figcaption")).toBe(`up ${robots.toLocaleString("en-US")}`);
     expect(await page.locator(".player").count()).toBe(players);
   },

@@ -114,7 +114,7 @@ describe("hearsay sim --seeds", () => {
     expect(stdout).toMatch(
       /^simulated {3}100 of 100 seeds \(1\.\.100\), 10 robots, 64 words, trace /m,
     );
-    expect(stdout).toMatch(/^faults {6}kind +seeds +fired\n/);
+    expect(stdout).toMatch(/^.+\nfaults {6}kind +seeds +fired\n/);
     expect(stdout).toMatch(/^ {12}loss +\d+ +\d+\n/m);
     expect(stderr).toMatch(/^hearsay: note: these faults never fired: [a-z, -]+\n$/);
   });

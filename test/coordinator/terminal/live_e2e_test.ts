@@ -56,7 +56,7 @@ const LINES = [
   /^ messages {3}\d/,
   /^ (faults {4}| {10}) [\d,]+ times? +\S/,
   /^ secret {5}(no robot is running|r\d knows \d+ of 79 words)$/,
-  /^( [\w.,░]+)+$/,
+  /^( [\w.,░]+)+( {1,2}… \d+ more)?$/,
   /^ health {5}\d+ restarts? · \d+ violations? · \d+ quarantined$/,
 ];
 
@@ -107,21 +107,21 @@ describe("hearsay run on a terminal", requiresTerminal(), () => {
     expect(events).toEqual(expect.arrayContaining(["robot-spawned", "robot-started"]));
   });
 
-  test("leaves the last picture of a default run on a screen of 80 by 24", async () => {
-    const size = { columns: 80, cwd: tempDirectory() };
-    const terminal = start(onSharedRedis(freshRun(), "runs"), size);
-    expect(await terminal.ended, printed(terminal).slice(-1000)).toBe(0);
-    const { screen } = replay(terminal, size.columns);
-    const seen = [...screen.scrolledOff, ...screen.lines].join("\n");
-    // A busy machine adds a note, and can let a robot win before all have the secret.
-    const ending = seen
-      .slice(seen.search(/^ hearsay {2}/m))
-      .replaceAll(/^hearsay: .*\n(?: {2}\S.*\n)*|^ {3}converged .*\n|^ {14}\S.*\n/gm, "")
-      .trimEnd();
-    expect(ending.match(/ r\d+ +[^%]*%/g)!.length).toBeGreaterThanOrEqual(10);
-    expect(ending).toMatch(/This text was .* the secret\.\n\n ✓ .*report\.html\n {3}next .*$/s);
-    expect(ending.split("\n").length, ending).toBeLessThan(ROWS);
-  });
+  test.each(["anti-entropy", "flood"])(
+    "leaves the last picture of %s on a screen of 80 by 24",
+    async (protocol) => {
+      const size = { columns: 80, cwd: tempDirectory() };
+      const flags = protocol === "flood" ? ["--protocol", protocol] : [];
+      const terminal = start([...onSharedRedis(freshRun(), "runs"), ...flags], size);
+      expect(await terminal.ended, printed(terminal).slice(-1000)).toBe(0);
+      const seen = replay(terminal, size.columns).screen.lines.join("\n");
+      expect(seen).toMatch(/^ hearsay {2}.*\n\n ✓ .*report\.html\n {3}next /ms);
+      expect(seen.match(/ r\d+ +[^%]*%/g)!.length).toBeGreaterThanOrEqual(10);
+      // A busy machine adds a note, and can let a robot win before all have the secret.
+      if (!/^hearsay: |^ {3}converged |^ {14}\S/m.test(seen))
+        expect(seen).toMatch(/This text was .* the secret\.\n\n ✓ /s);
+    },
+  );
 
   test("restores the cursor on Ctrl-C", async () => {
     const dir = tempDirectory();

@@ -32,16 +32,18 @@ const CRASH = { crash: 0.4, crashAtMs: 850 };
 test.for<[string, SettingValues, string | RegExp]>([
   ["push-sum", { robots: 30 }, "All 30 robots agree on 15.5 after 31 rounds"],
   ["push-sum", { robots: 30, loss: 0.2 }, "on 15.69 after 40 rounds, but the true mean is 15.5"],
-  ["push-sum", CRASH, /^All 6 survivors agree .* but the true mean is 5.5$/],
+  ["push-sum", CRASH, /^All 6 running robots agree .* but the true mean is 5.5$/],
   ["push-sum:rounds=5", {}, /^Timed out: 10 robots estimate [\d.]+ to [\d.]+ after 5 rounds; the/],
   ["push-sum:epsilon=0.1", {}, /^10 robots estimate [\d.]+ to [\d.]+ after/],
   ["swim", { robots: 32, crash: 0.03 }, "All 31 survivors declared r30 dead after 7.9 s"],
   ["swim", CRASH, /the 4 crashed robots dead within [\d.]+ s of each crash$/],
   ["swim:rounds=30", { crash: 0.1 }, /^Timed out: 0 of 9 survivors had declared r\d+ dead when/],
+  ["swim:rounds=30", CRASH, /dead when the run ended at 3 s, 2.1 s after the last crash$/],
+  ["swim", { robots: 30, killEveryMs: 1000 }, /^No robot has been down long enough for a verdict/],
   ["swim:rounds=50", {}, /^No robot is down after 5 s$/],
   ["swim:suspicionMult=1:unconfirmedMult=1", { loss: 0.7 }, /verdicts hit \d+ healthy robots$/],
   ["cyclon:rounds=9", {}, "The overlay connects all 10 robots, with"],
-  ["cyclon:rounds=9", CRASH, /all 6 survivors, but still has \d+ links to dead robots$/],
+  ["cyclon:rounds=9", CRASH, /all 6 running robots, but .* \d+ links to robots that are down$/],
   ["cyclon:rounds=9", { robots: 50, topology: "ring", crash: 0.4 }, /is split into \d+ parts$/],
   ["anti-entropy", {}, "All 10 robots reconstructed the secret after 2.70 rounds (260 ms); r7 won"],
   ["flood", {}, "All 10 robots reconstructed the secret after 7 ms; r1 won"],
@@ -56,11 +58,23 @@ test.for<[string, SettingValues, string | RegExp]>([
 test.for([
   ["{ answer: `r7 leads in round ${round}` }", "r7 leads in round 3"],
   ["{ answer: round < 3 && 'too early' }", "Observed for 3 rounds"],
+  ["{ answer: ' \\n ' }", "Observed for 3 rounds"],
   ["{ answer: 'r7 leads', done: false }", "Timed out: r7 leads"],
   ["{ answer: 'r7 leads', violation: 'two leaders' }", "The run failed: two leaders"],
   ["{ answer: 'a\\n\\u001b' + 'b'.repeat(400) }", `a ${"b".repeat(297)}…`],
 ] as const)("starts with the answer of an observer that returns %s", async ([result, expected]) => {
   expect((await sim("mine.js", observing(result))).answer).toBe(expected);
+});
+
+const POWER_CUT = '{"rules":[{"kind":"power-cut","everyMs":500,"downMs":300000}]}';
+
+test.for([
+  ["push-sum --loss 0.3 --seeds 3..5", /^Seed 3, the first of 3 runs: .* but the true mean is/],
+  ["mine.js --seeds 3", /^Results of 3 runs$/],
+  ["anti-entropy --swarm --seeds 20 --words 4", /^All survivors reconstructed the secret/],
+  [`push-sum --faults ${POWER_CUT}`, /^Timed out: No robot was up in round 1,000$/],
+] as const)("starts the summary of %s with its answer", async ([options, expected]) => {
+  expect((await sim(`${options} --jobs 1`, observing("{ up: 1 }"))).answer).toMatch(expected);
 });
 
 test("rejects an answer that is not a text", async () => {

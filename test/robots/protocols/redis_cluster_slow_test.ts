@@ -34,6 +34,11 @@ async function observe(options: string, parameters?: string) {
   return { ...observation!, ending: ending.kind };
 }
 
+test("answers with the traffic, or with the time to detect a crash", async () => {
+  expect((await observe("")).answer).toMatch(/^Each node sends [\d.]+ kB/);
+  expect((await observe("--crash 0.17 --crash-at 12s")).answer).toMatch(/FAIL after [\d.]+ s$/);
+});
+
 test("has a record of at least ten failures for 6, 20 and 50 masters at 5 s and 15 s", () => {
   const settings = RECORD.clusters
     .filter(({ failures }) => failures.length >= 10)
