@@ -125,7 +125,7 @@ export class EventRecording {
   #ticks = 0;
   #lastUs = 0;
   #isWritten = false;
-  #observed: ObservedUpdate | undefined;
+  #observed: readonly [previous?: ObservedUpdate | undefined, last?: ObservedUpdate] = [];
 
   constructor(options: EventRecordingOptions) {
     this.#options = options;
@@ -185,12 +185,14 @@ export class EventRecording {
   }
 
   /**
-   * Returns the time of the observer's last round, unless something else has cut the run short. The
+   * Returns the time of the observer's last round, at which the replay should end. The
    * robots gossip until they hear of the end, but the last picture must show what the observer saw.
    */
   observedEndMs({ kind }: RunEnding): number | undefined {
-    const isFinal = kind === "measured" || kind === "timed-out" || this.#observed?.violation;
-    return isFinal ? this.#observed?.row.timeMs : undefined;
+    const [previous, last] = this.#observed;
+    // If only some rounds are observed, the last one may be long before a stop or a timeout.
+    const isRecent = kind !== "failed" && previous?.row.round === (last?.row.round ?? 0) - 1;
+    return kind === "measured" || last?.violation || isRecent ? last?.row.timeMs : undefined;
   }
 
   /** Returns the index that the page gives to a message, if a block has covered it. */
@@ -206,7 +208,9 @@ export class EventRecording {
   apply(event: HearsayEvent): void {
     const { kind } = event;
     if (kind === "planned") return this.plans.apply(event);
-    this.#observed = observedUpdateOf(event) ?? this.#observed;
+    const update = observedUpdateOf(event);
+    if (update && update.row.round > (this.#observed[1]?.row.round ?? -1))
+      this.#observed = [this.#observed[1], update];
     const { layout } = this.#options;
     const node = layout === undefined ? event.robot : groupOf(layout, event.robot);
     // Of the events about one member, only a win changes how its group is displayed.

@@ -10,6 +10,7 @@ import { robotId } from "../../../lib/ids.ts";
 import { describeRule } from "../../../lib/faults/describe.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { EventBuffer, type HearsayEvent } from "../../../lib/events.ts";
+import { observedEvent } from "../../../lib/gossip/observed_event.ts";
 import { buildRealRunMetadata } from "../../../ui/recording/run_metadata.ts";
 import { groupNames } from "../../../robots/redis/robot_groups.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
@@ -185,3 +186,22 @@ it("maps the sides of a partition to groups", () => {
   const { nodes, faults } = buildRealRunMetadata(layout, grouped, 1000);
   expect([nodes, faults[0]!.groups]).toEqual([names, [names.slice(0, 2)]]);
 });
+
+it.each([
+  ["measured", [0, 200], 20_000],
+  ["timed-out", [0, 1, 2], 200],
+  ["stopped", [0, 1, 2], 200],
+  ["timed-out", [0], undefined],
+  ["stopped", [0, 200], undefined],
+  ["failed", [0, 1, 2], undefined],
+] as const)(
+  "ends the replay of a run that is %s after rounds %j at %s ms",
+  (kind, rounds, endMs) => {
+    const recording = new EventRecording({ startedAtMs: 0, names: METADATA.nodes });
+    for (const round of rounds) {
+      const row = { round, timeMs: 100 * round, robotsUp: 2, missingReports: 0, values: {} };
+      recording.apply(observedEvent({ row, names: [], notes: [] }, 0));
+    }
+    expect(recording.observedEndMs({ kind, reason: "" })).toBe(endMs);
+  },
+);

@@ -231,6 +231,7 @@ export function pictureLegend({ metadata, robots }: RunData, picture: Picture): 
 /** Writes a number with `digits` significant digits, or with one decimal if that takes more. */
 export function formatValue(value: number, digits: number): string {
   const magnitude = Math.abs(value);
+  if (Number.isInteger(value) && magnitude < 1e9) return String(value);
   if (magnitude >= 10 ** Math.max(6, digits) || (magnitude < 0.01 && value !== 0))
     return value.toExponential(digits - 1).replace(/\.?0*e\+?/, "e");
   return String(Number(value.toPrecision(Math.max(digits, magnitude.toFixed(0).length + 1))));
