@@ -1,9 +1,11 @@
 /** Tests that an inconclusive `hearsay sim` cannot be read as a pass. */
 import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
+import { tempDirectory } from "../../support/hearsay.ts";
 import { byTier } from "../../support/runs.ts";
-import { sim, writeTempFile } from "./fixture.ts";
+import { sim } from "./fixture.ts";
 
 describe.each([
   ["--loss 1 --timeout 500ms", "1 run did not converge"],
@@ -12,7 +14,7 @@ describe.each([
   const args = [...flags.split(" "), "--seed", "1"];
 
   test("gives the reason in the summary and on the page", async () => {
-    const page = writeTempFile("");
+    const page = join(tempDirectory(), "report.html");
     const { code, stdout } = await sim([...args, "--report", page]);
     expect(stdout).toContain(`violations  unknown: ${reason}`);
     expect(readFileSync(page, "utf8")).toContain(`Inconclusive: ${reason}`);
