@@ -24,7 +24,7 @@ export function narrate(step: SimulationStep, plan: FaultPlan): string {
 function describeStep(step: SimulationStep, plan: FaultPlan): string {
   switch (step.kind) {
     case "generation-started":
-      return `${robotName(step.robot)} starts generation ${step.generation}${step.knows === undefined ? "" : ` and knows ${formatIndexes(step.knows)}`}`;
+      return `${robotName(step.robot)} starts generation ${step.generation}${step.knows === undefined ? "" : ` and knows ${formatKnown(step.knows)}`}`;
     case "generation-ended":
       return `${robotName(step.robot)} crashes: ${step.rule === undefined ? step.reason : formatRule(step.rule, plan)}`;
     case "crash-stopped":
@@ -52,7 +52,7 @@ function describeStep(step: SimulationStep, plan: FaultPlan): string {
     case "published":
       return `${robotName(step.robot)} publishes word ${step.word}`;
     case "learned":
-      return `${robotName(step.robot)} now knows ${formatIndexes(step.knows ?? [])}`;
+      return `${robotName(step.robot)} now knows ${formatKnown(step.knows ?? [])}`;
     case "refused":
       return `${robotName(step.robot)} rejects ${step.messageId} from ${robotName(step.peer)}: ${step.reason}`;
     case "noted":
@@ -123,6 +123,12 @@ function formatRule(index: number, { rules }: FaultPlan): string {
   const { afterMs: _afterMs, untilMs: _untilMs, ...untimed } = found;
   const rule = untimed.kind === "crash-stop" ? { ...untimed, jitterMs: 0 } : untimed;
   return `rule ${index + 1}, ${describeRule(rule)}`;
+}
+
+/** Names the unit, because "knows 0" would read as a count instead of an index. */
+function formatKnown(words: readonly number[]): string {
+  if (words.length === 0) return "nothing";
+  return `${words.length === 1 ? "word" : "words"} ${ranges(words)}`;
 }
 
 function formatIndexes(words: readonly number[]): string {

@@ -23,7 +23,7 @@ const EMPTY_MESSAGE = { ...MESSAGE, wantsUpdate: false, offersUpdate: false, sum
 const CASES: readonly (readonly [object, string])[] = [
   [
     { kind: "generation-started", robot: 0, generation: 2, knows: [0, 3, 4, 5] },
-    "r1 starts generation 2 and knows 0,3-5",
+    "r1 starts generation 2 and knows words 0,3-5",
   ],
   [
     { kind: "generation-started", robot: 1, generation: 1, knows: [] },
@@ -86,5 +86,5 @@ test("shows which robot received a message and which words that robot now knows"
   const step: SimulationStep = { kind: "received", ...MESSAGE, robot: 2, peer: 0, atMs: 1 };
   expect(narrate(step, PLAN)).toBe("     1.000 ms  r3 receives r1-1-7 from r1");
   const then: SimulationStep = { kind: "learned", robot: 2, knows: [0, 1], atMs: 1 };
-  expect(narrate(then, PLAN)).toBe("     1.000 ms  r3 now knows 0-1");
+  expect(narrate(then, PLAN)).toBe("     1.000 ms  r3 now knows words 0-1");
 });
