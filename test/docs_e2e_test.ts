@@ -161,8 +161,11 @@ it("every guide that a message or comment refers to exists", () => {
   expect(guides.filter((guide) => !existsSync(join(ROOT, guide)))).toEqual([]);
 });
 
-it("docs/README.md lists every page", () => {
-  const listed = linksOf(read("docs/README.md")).map((link) => join("docs", link));
+it("docs/README.md or CONTRIBUTING.md lists every page", () => {
+  const listed = [
+    ...linksOf(read("docs/README.md")).map((link) => join("docs", link)),
+    ...linksOf(read("CONTRIBUTING.md")).filter((link) => link.startsWith("docs/contributing/")),
+  ];
   const unlisted = pages.filter((page) => page.startsWith("docs/") && !listed.includes(page));
   expect(unlisted).toEqual(["docs/README.md"]);
 });

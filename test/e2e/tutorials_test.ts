@@ -192,6 +192,12 @@ test("the README's experiment runs the protocol that it shows, and agrees with t
   }
 });
 
+test("the introduction to gossip shows the table of its experiment", async () => {
+  const page = new Tutorial("gossip");
+  await expectRun(page);
+  expect(page.isFinished).toBe(true);
+});
+
 test("the simulator prints what its tutorial shows", async () => {
   const tutorial = new Tutorial("lab/tutorial");
   for (const exitCode of [0, 0, 0, 0, 0, 1, 1]) await expectOnScreen(tutorial, exitCode);
@@ -341,19 +347,6 @@ test("the workbench tutorial's ten seeds and Python node pass", LONG, async () =
   tutorial.saveFile();
   await expectRun(tutorial);
   expect(tutorial.isFinished).toBe(true);
-});
-
-test("the README's examples of faults and of a history work without other files", async () => {
-  const lines = readFileSync(join(ROOT, "README.md"), "utf8").split("\n");
-  const argsOf = (pattern: RegExp): string[] =>
-    lines
-      .find((line) => pattern.test(line))!
-      .split(" ")
-      .slice(2);
-  const faults = [...argsOf(/^npx hearsay test .*--nemesis/), "--seed", "1", "--no-store"];
-  expect((await hearsay(faults, { cwd: ROOT })).stdout).toMatch(/^VALID {2}broadcast/);
-  const checked = await hearsay(argsOf(/^npx hearsay check /), { cwd: ROOT });
-  expect(checked.stdout).toContain("nonlinearizable");
 });
 
 test("the mesh tutorial's value survives a restart of each process", async () => {

@@ -36,7 +36,10 @@ const CONTENT = join(SITE, "content");
 const INDEX = "docs/README.md";
 /** The page that says how to open the playground. On the site, it also links to the playground. */
 const PLAYGROUND_GUIDE = "docs/lab/playground.md";
-const PAGES = findFiles(["*.md", "bench/README.md", "docs/**/*.md"]);
+/** The pages for users. Those for contributors would only get in the way of a search. */
+const PAGES = findFiles(["README.md", "CHANGELOG.md", "docs/**/*.md"]).filter(
+  (page) => !page.startsWith("docs/contributing/"),
+);
 const PICTURES = findFiles("docs/**/*.{svg,png,jpg}");
 const PUBLISHED = new Set([...PAGES, ...PICTURES]);
 

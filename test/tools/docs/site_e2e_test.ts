@@ -38,6 +38,10 @@ const PAGES = [
 
 /** Maps a search to the section that answers it. */
 const SEARCHES = {
+  "what is gossip": "docs/gossip.html",
+  epidemic: "docs/gossip.html",
+  glossary: "docs/glossary.html",
+  susceptible: "docs/glossary.html",
   "use my own secret": "#use-your-own-secret",
   "use my own text": "#6-use-your-own-text",
   "port already in use": "#port-or-address-already-in-use",
@@ -97,6 +101,11 @@ describe("the documentation site", LONG, () => {
     );
     expect(documents.size).toBeGreaterThan(40);
     expect(dead).toEqual([]);
+  });
+
+  it("has no pages for contributors", () => {
+    const pages = globSync("**/*.html", { cwd: OUTPUT });
+    expect(pages.filter((page) => /contributing|architecture|style/i.test(page))).toEqual([]);
   });
 
   it.each([

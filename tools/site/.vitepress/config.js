@@ -21,7 +21,7 @@ const sidebar = Object.fromEntries([
 
 export default {
   title: "hearsay",
-  description: "A laboratory for gossip and anti-entropy, and a library for sharing state.",
+  description: "Watch, break and measure gossip protocols.",
   lang: "en-US",
   srcDir: "content",
   // The guides mention the pages that the commands serve.
