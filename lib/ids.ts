@@ -13,7 +13,7 @@ declare const brand: unique symbol;
  */
 export type NodeId = string & { readonly [brand]: "NodeId" };
 
-/** A robot's name, which is unique within a run. Robots are the nodes of the main job. */
+/** A robot's name, which is unique within a run. Robots are the nodes that gossip in it. */
 export type RobotId = NodeId;
 
 /**

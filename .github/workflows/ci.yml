@@ -79,7 +79,7 @@ jobs:
       # Redis whose installer starts it on port 6379.
       - name: Install Redis
         run: choco install memurai-developer --yes --no-progress
-      - name: Run the main job
+      - name: Run the robots
         run: npm start -- --redis redis://127.0.0.1:6379 --robots 5 --loss 0.3 --secret-file LICENSE --out secret.txt
       - name: Compare the secret
         run: git diff --no-index --exit-code LICENSE secret.txt

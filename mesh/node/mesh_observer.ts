@@ -254,7 +254,7 @@ export class MeshObserver implements AsyncDisposable {
   }
 }
 
-/** Selects the mesh's fields from the wire format, which it shares with the main job. */
+/** Selects the mesh's fields from the wire format, which it shares with the robots. */
 function toObservedEvent(event: HearsayEvent): ObservedEvent {
   return {
     kind: event.kind as ObservedEvent["kind"],

@@ -402,7 +402,7 @@ describe("without any source", () => {
       if (["test", "vitest.config.ts"].includes(name)) cpSync(from, to, { recursive: true });
       else symlinkSync(from, to);
     }
-    const args = ["node_modules/vitest/vitest.mjs", "run", "smoke/main_job", "lib/format_test"];
+    const args = ["node_modules/vitest/vitest.mjs", "run", "smoke/robots", "lib/format_test"];
     const env = { PATH: new Machine({ dnf: "" }).bin, NO_COLOR: "1" };
     await expect(
       promisify(execFile)(process.execPath, args, { cwd: copy, env }),

@@ -1,5 +1,5 @@
 /**
- * `npm run simulate`: runs the simulations that test hearsay's own main job, mesh, chat and scores
+ * `npm run simulate`: runs the simulations that test hearsay's own robots, mesh, chat and scores
  * server. Sweeps, shrinking and replay work as in `hearsay sim`. See docs/contributing/job_simulation.md
  * and docs/contributing/mesh_simulation.md.
  *
@@ -71,7 +71,7 @@ export function simulateCommand(simulator?: URL): Command {
   const command = new Command(SCRIPT)
     .usage("<system> [options]")
     .description(
-      "Simulate the main job, the mesh, the chat or the scores server under random faults, and check its guarantees. A failure is reduced to a minimal case and saved for replay.",
+      "Simulate whole runs of robots, the mesh, the chat or the scores server under random faults, and check its guarantees. A failure is reduced to a minimal case and saved for replay.",
     )
     .addArgument(
       new Argument("<system>", "system to simulate").choices(["job", "mesh", "chat", "scores"]),

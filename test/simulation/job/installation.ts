@@ -1,5 +1,5 @@
 /**
- * Builds the `hearsay` command as the package ships it, for the simulation of the main job. The
+ * Builds the `hearsay` command as the package ships it, for the simulation of whole runs. The
  * sources themselves would try to run a bundler, which is a native addon.
  *
  * @module
@@ -30,7 +30,7 @@ const FILES = ["package.json", "bin/hearsay.mjs", "bin/runtime.mjs"];
 /** The protocol of observed runs. It is copied with the package, which every machine can read. */
 export const CENSUS = "test/simulation/job/census.mjs";
 
-/** Everything that the main job is built from. */
+/** Everything that `hearsay run` is built from. */
 const SOURCES = [
   "{cli,coordinator,lib,proto,redis_server,robots,ui}/**/*.*",
   "package-lock.json",

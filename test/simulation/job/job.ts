@@ -1,5 +1,5 @@
 /**
- * The simulation of the main job: `hearsay run` and `hearsay host` as the package ships them, with
+ * The simulation of whole runs: `hearsay run` and `hearsay host` as the package ships them, with
  * their robot processes, BullMQ and a real Redis. See docs/contributing/job_simulation.md.
  *
  * @module

@@ -1,5 +1,5 @@
 /**
- * Runs the shipped main job under seeded faults, and checks that the simulation finds injected bugs.
+ * Runs the shipped `hearsay run` under seeded faults, and checks that the simulation finds injected bugs.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -211,7 +211,7 @@ describe("a stream of words", REQUIRES_SIM_REDIS, () => {
   });
 });
 
-describe("the main job", REQUIRES_SIM_REDIS, () => {
+describe("a whole run", REQUIRES_SIM_REDIS, () => {
   test("keeps its guarantees under seeded faults", async () => {
     const options = { seed: FIRST_SEED, seeds: runs(4, 500) };
     const { faultsFired, counters } = await simulate(options, jobTest(await installJob()));

@@ -1,5 +1,5 @@
 /**
- * Draws a deployment of the main job, and the faults that hit it, from a seed.
+ * Draws a deployment of the robots, and the faults that hit it, from a seed.
  *
  * @module
  */
