@@ -1,7 +1,7 @@
 /**
  * A kit for experiments with conflict-free replicated data types (CRDTs). It combines a data type,
- * a reconciliation strategy, a transport and injected faults; see docs/lab/crdt.md. To share
- * state in an application, use the mesh, which `hearsay` exports.
+ * a reconciliation strategy, a transport and injected faults; see docs/mesh/examples.md. To
+ * share state in an application, use the mesh, which `hearsay` exports.
  *
  * @example
  * ```ts

@@ -52,8 +52,8 @@ const RIBLT_OPENING_BYTES = 110;
  */
 const RIBLT_BYTES_PER_DIFFERENCE = 20;
 /**
- * Bytes that the range_based strategy sends per differing entry, as measured in
- * docs/results/reconciliation.md.
+ * Bytes that the range_based strategy sends per differing entry, as measured by
+ * tools/reconciliation/reconciliation_table.ts.
  */
 const RANGE_BYTES_PER_DIFFERENCE = 300;
 /** Per-entry cost of the digest strategy in bytes: one truncated entry ID. */

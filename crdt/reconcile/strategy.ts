@@ -24,7 +24,7 @@ export const STRATEGY_CODES = {
   riblt: 7,
 } as const;
 
-/** Name of a reconciliation strategy. See docs/results/reconciliation.md for a comparison. */
+/** Name of a reconciliation strategy. See docs/mesh/examples.md for a comparison. */
 export type StrategyName = keyof typeof STRATEGY_CODES;
 
 /** Names of all reconciliation strategies, starting with `auto`. */

@@ -2,12 +2,13 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import * as kit from "../../crdt/mod.ts";
+import { sectionOf } from "../support/markdown.ts";
 
 test("exports exactly the names that its guide uses", () => {
-  const guide = read("docs/lab/crdt.md");
+  const guide = sectionOf(read("docs/mesh/examples.md"), "CRDT kit");
   const imported = guide.match(/\w+(?=[\w, ]* \} from "hearsay\/crdt")/g)!;
-  // The text and the tables name classes and types in code spans, such as `LwwMap`.
-  const named = guide.match(/(?<=`)[A-Z]+[a-z]\w*(?=`)/g)!.filter((name) => !(name in globalThis));
+  // The text and the tables name exports in code spans, such as `LwwMap` and `joinState`.
+  const named = guide.match(/(?<=`)([A-Z]+[a-z]\w*|\w+State)(?=`)/g)!;
   const listed = read("crdt/mod.ts").match(/(?<=^export (type )?\{[^}]*)\b(?!type )\w+/gm)!;
   expect(new Set([...Object.keys(kit), ...listed])).toEqual(new Set([...imported, ...named]));
 });

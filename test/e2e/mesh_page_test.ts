@@ -13,7 +13,7 @@ import { blocksOf } from "../support/markdown.ts";
 import { byTier } from "../support/runs.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
-const PAGES = ["examples", "deployment", "development"].map((name) => `docs/mesh/${name}.md`);
+const PAGES = ["examples", "deployment"].map((name) => `docs/mesh/${name}.md`);
 const SIGNALS = byTier<NodeJS.Signals>(["SIGINT"], ["SIGTERM"]);
 
 /** Returns the first example in the guides that starts with `prefix`. */
@@ -34,13 +34,7 @@ class ExampleProgram {
   readonly #home = tempDirectory();
   readonly #name: string;
 
-  /** @param ports Maps the port numbers in the documentation to the ones used by the test. */
-  constructor(
-    name: string,
-    ports: Readonly<Record<string, string>> = {},
-    source = exampleOf(`// ${name}\n`),
-  ) {
-    const code = source.replace(/\b\d{4}\b/g, (port) => ports[port] ?? port);
+  constructor(name: string, code = exampleOf(`// ${name}\n`)) {
     // Place the program inside this package, so that importing "hearsay" resolves.
     mkdirSync(join(ROOT, ".cache"), { recursive: true });
     const directory = mkdtempSync(join(ROOT, ".cache/mesh-page-"));
@@ -50,13 +44,10 @@ class ExampleProgram {
     this.#name = name;
   }
 
-  start(
-    args: readonly (string | number)[],
-    env: Readonly<Record<string, string>> = {},
-  ): ChildProcess {
+  start(args: readonly (string | number)[]): ChildProcess {
     const options = {
       cwd: this.#directory,
-      env: { ...process.env, HOME: this.#home, USERPROFILE: this.#home, ...env },
+      env: { ...process.env, HOME: this.#home, USERPROFILE: this.#home },
       stdio: "inherit",
     } as const;
     const child = spawn(process.execPath, [this.#name, ...args.map(String)], options);
@@ -80,14 +71,6 @@ class ExampleProgram {
 /** Resolves once a peer announces that it leaves, which a killed process cannot do. */
 function departureFrom(mesh: Mesh): Promise<void> {
   return new Promise((resolve) => mesh.on("peer", ({ kind }) => kind === "left" && resolve()));
-}
-
-function sharedOf(mesh: Mesh): unknown {
-  return Object.fromEntries(mesh.entries({ prefix: "public/" }));
-}
-
-function portOf(mesh: Mesh): string {
-  return mesh.status().address.split(":")[1]!;
 }
 
 /** A client that connects to a presence server and tracks the latest list of online users. */
@@ -152,61 +135,6 @@ test("presence.mjs lists users across servers and drops a crashed server's users
 });
 
 for (const [rows, tier] of SIGNALS)
-  test.each(rows)("workers.mjs shares a counter, and persists it on %s", tier, async (signal) => {
-    const [port] = await freePorts(1);
-    const program = new ExampleProgram("workers.mjs", { 3000: String(port) });
-    const primary = program.start([]);
-    const visitsByNode = new Map<string, number>();
-    const request = async (method: string): Promise<void> => {
-      // The primary balances connections, not requests.
-      const headers = { connection: "close" };
-      const response = await fetch(`http://127.0.0.1:${port}`, { method, headers });
-      const { node, visits } = (await response.json()) as { node: string; visits: number };
-      visitsByNode.set(node, visits);
-    };
-    await waitFor(() => request("GET"));
-    await request("POST");
-    await waitFor(async () => {
-      await request("GET");
-      expect([...visitsByNode.values()]).toEqual([1, 1]);
-    });
-    await request("POST");
-    await expectCleanExit(primary, signal);
-    expect(await program.readPersisted(".visits", (mesh) => mesh.counter("visits").value)).toBe(2);
-  });
-
-test("bridge.mjs syncs keys between two meshes and catches up on deletions after a restart", async () => {
-  const [office, shop] = (await Promise.all(
-    ["office", "shop"].map((id) => Mesh.open({ id, keys: [`the key of the ${id}`] })),
-  )) as [Mesh, Mesh];
-  onTestFinished(async () => void (await Promise.all([office.close(), shop.close()])));
-  const ports = { 5001: portOf(office), 6001: portOf(shop), 5010: "0", 6010: "0" };
-  const program = new ExampleProgram("bridge.mjs", ports);
-  const keys = { OFFICE_KEY: "the key of the office", SHOP_KEY: "the key of the shop" };
-  const both = (): unknown[] => [office, shop].map((mesh) => Object.fromEntries(mesh.entries()));
-
-  office.set("secret", 1);
-  office.set("public/hours", { from: 9, to: 17 });
-  shop.set("public/offer", "tea");
-  const bridge = program.start([], keys);
-  const shared = { "public/hours": { from: 9, to: 17 }, "public/offer": "tea" };
-  await waitFor(async () => expect(both()).toEqual([{ ...shared, secret: 1 }, shared]));
-  for (const name of [".bridge/office", ".bridge/shop"])
-    await waitFor(async () => expect(await program.readPersisted(name, sharedOf)).toEqual(shared));
-  bridge.kill("SIGKILL");
-  await once(bridge, "close");
-  shop.delete("public/offer");
-  // The shop's deletion must not be missed while the other mesh is still opening.
-  const preload = new URL("slow_office.ts", import.meta.url);
-  const restarted = program.start([], { ...keys, NODE_OPTIONS: `--import=${preload.href}` });
-  const rest = { "public/hours": { from: 9, to: 17 } };
-  await waitFor(async () => expect(both()).toEqual([{ ...rest, secret: 1 }, rest]));
-  const hasLeft = [office, shop].map(departureFrom);
-  await expectCleanExit(restarted, "SIGINT");
-  await Promise.all(hasLeft);
-});
-
-for (const [rows, tier] of SIGNALS)
   test.each(rows)(
     "the graceful shutdown starts on %s and ignores more signals",
     tier,
@@ -224,7 +152,7 @@ for (const [rows, tier] of SIGNALS)
     const close = server.close.bind(server);
     server.close = (callback) => (mesh.counter("shutdowns").add(1), close(callback));
     ${exampleOf("const stopSignal")}`;
-      const child = new ExampleProgram("server.mjs", {}, program).start([]);
+      const child = new ExampleProgram("server.mjs", program).start([]);
       // A request in progress holds the shutdown until the other signals have been sent.
       const response = await waitFor(() => fetch(`http://127.0.0.1:${port}`));
       child.kill(first);
@@ -245,7 +173,7 @@ for (const [rows, tier] of SIGNALS)
     const source = readFileSync(join(ROOT, "docs/examples/booking/server.mjs"), "utf8")
       .replace('bind: "0.0.0.0:7946", peers', `peers: ["${peer.status().address}"]`)
       .replace("listen(80)", `listen(${port}, "127.0.0.1")`);
-    const child = new ExampleProgram("server.mjs", {}, source).start([]);
+    const child = new ExampleProgram("server.mjs", source).start([]);
     await waitFor(async () => expect(peer.peers).toHaveLength(1));
     await waitFor(() => fetch(`http://127.0.0.1:${port}/7`, { method: "POST" }));
     await expectCleanExit(child, signal);
@@ -263,7 +191,7 @@ for (const [rows, tier] of SIGNALS)
       mesh.counter("loads").add(1);
     }
     process.kill(process.pid, "${signal}");`;
-      const program = new ExampleProgram("server.mjs", {}, server);
+      const program = new ExampleProgram("server.mjs", server);
       program.write("mesh.mjs", exampleOf("// mesh.mjs\n"));
       expect(await once(program.start([]), "exit")).toEqual([0, null]);
       expect(await program.readPersisted(".my-app", (mesh) => mesh.counter("loads").value)).toBe(3);

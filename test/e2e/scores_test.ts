@@ -1,4 +1,4 @@
-/** Tests the commands in docs/mesh/scores.md and compatibility with the reference server. */
+/** Tests the documented commands of the scores server and its compatibility with the reference server. */
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -6,12 +6,13 @@ import { promisify } from "node:util";
 import { expect, test } from "vitest";
 
 import { eventually } from "../support/eventually.ts";
-import { blocksOf } from "../support/markdown.ts";
+import { blocksOf, sectionOf } from "../support/markdown.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { startScores } from "../support/scores_nodes.ts";
 
-const PAGE = readFileSync(join(import.meta.dirname, "../../docs/mesh/scores.md"), "utf8");
-const LINES = blocksOf(PAGE, ["sh"]).join("").replaceAll("\\\n", "").trim().split("\n");
+const PAGE = readFileSync(join(import.meta.dirname, "../../docs/mesh/examples.md"), "utf8");
+const SECTION = sectionOf(PAGE, "Scores server");
+const LINES = blocksOf(SECTION, ["sh"]).join("").replaceAll("\\\n", "").trim().split("\n");
 
 /** Returns a function that replaces ports 8081 to 8083 with `ports`. */
 function createPortReplacer(ports: readonly number[]): (text: string) => string {

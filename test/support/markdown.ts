@@ -38,6 +38,13 @@ export function anchorsOf(markdown: string): string[] {
   );
 }
 
+/** Returns the text under a second-level heading, including its subsections. */
+export function sectionOf(markdown: string, heading: string): string {
+  const section = markdown.split(/^## /m).find((each) => each.startsWith(`${heading}\n`));
+  if (section === undefined) throw new Error(`cannot find the section "${heading}"`);
+  return section;
+}
+
 /** Returns the fenced code blocks in the given languages. */
 export function blocksOf(markdown: string, languages: readonly string[]): string[] {
   return [...markdown.matchAll(FENCE)]

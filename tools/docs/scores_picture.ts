@@ -1,5 +1,5 @@
 /**
- * Takes the screenshot for docs/mesh/scores.md: a leaderboard replicated across three nodes.
+ * Takes the screenshot for docs/mesh/examples.md: a leaderboard replicated across three nodes.
  *
  * @module
  */

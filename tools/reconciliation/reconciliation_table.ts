@@ -1,7 +1,6 @@
 /**
- * Measures each strategy across replica sizes and difference counts, for the benchmark and
- * docs/results/reconciliation.md. Counts only bytes and round trips, so the results are
- * machine-independent.
+ * Measures each strategy across replica sizes and difference counts, for the benchmark. Counts only
+ * bytes and round trips, so the results are machine-independent.
  *
  * @module
  */
@@ -15,19 +14,6 @@ export interface ReconciliationPlan {
   /** Returns the difference sizes to test, given the number of entries in a replica. */
   readonly differences: (entries: number) => readonly number[];
 }
-
-/** Maximum fraction of differing entries in a measurement. */
-const DIFFERENCE_FRACTION_MAX = 0.1;
-
-export const FULL_PLAN: ReconciliationPlan = {
-  sizes: [10_000, 100_000, 1_000_000],
-  differences: (entries) => [0, 10, 100, 1000, entries * DIFFERENCE_FRACTION_MAX],
-};
-
-export const QUICK_PLAN: ReconciliationPlan = {
-  sizes: [2000],
-  differences: (entries) => [0, 10, 100, entries * DIFFERENCE_FRACTION_MAX],
-};
 
 export interface StrategyCost extends Cost {
   readonly strategy: StrategyName;

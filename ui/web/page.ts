@@ -22,8 +22,8 @@ export const PAGES = {
   testReport: { name: "Test report", guide: "docs/workbench/workloads.md" },
   checkReport: { name: "Check report", guide: "docs/workbench/check.md" },
   mesh: { name: "Mesh dashboard", guide: "docs/mesh/monitoring.md" },
-  scores: { name: "Scores", guide: "docs/mesh/scores.md" },
-  chat: { name: "Chat observer", guide: "docs/mesh/chat.md" },
+  scores: { name: "Scores", guide: "docs/mesh/examples.md" },
+  chat: { name: "Chat observer", guide: "docs/mesh/examples.md" },
   error: { name: "Error", guide: "docs/README.md" },
 } as const;
 

@@ -1,5 +1,5 @@
 /**
- * Tests the chat's completeness status and the experiments of docs/mesh/chat.md in virtual time.
+ * Tests the chat's completeness status and the experiments of docs/mesh/examples.md in virtual time.
  */
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
@@ -67,7 +67,7 @@ it("stays stable after a participant leaves", () =>
 
 it("shows the documented status after each step of the gap recipe, in every sample", () =>
   simulateChat(async (chat) => {
-    const guide = readFileSync(new URL("../../../docs/mesh/chat.md", import.meta.url), "utf8");
+    const guide = readFileSync(new URL("../../../docs/mesh/examples.md", import.meta.url), "utf8");
     const steps = [...guide.matchAll(/^\| (alice|bob) \| `(.+?)` \| `(.+?)` \|$/gm)];
     expect(steps).toHaveLength(4);
     const alice = new ChatShell(await chat.join("alice"));

@@ -9,7 +9,7 @@ import { recordingLogger } from "./recording_logger.ts";
 const KEYS = [new Uint8Array(32).fill(1)];
 const OTHER_KEYS = [new Uint8Array(32).fill(2)];
 const GUIDE = readFileSync(
-  new URL("../../../docs/mesh/troubleshooting.md", import.meta.url),
+  new URL("../../../docs/mesh/reference.md", import.meta.url),
   "utf8",
 );
 

@@ -1,5 +1,5 @@
 /**
- * Checks a history of requests to a scores cluster against docs/mesh/scores.md.
+ * Checks a history of requests to a scores cluster against docs/mesh/examples.md.
  *
  * Each node has one client, which adds a new marker player before each operation. Replication is
  * causal, so the markers on a leaderboard show which operations the node has received. Only the

@@ -12,19 +12,19 @@ import { ROOT } from "../../../tools/entries.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { LONG } from "../../support/runs.ts";
 
-describe.each(["gallery", "reconciliation"])("npm run docs:%s", (name) => {
-  const script = join(import.meta.dirname, `../../../tools/docs/${name}.ts`);
+describe("npm run docs:gallery", () => {
+  const script = join(ROOT, "tools/docs/gallery.ts");
 
   test("prints usage with --help", async () => {
     const { stdout } = await promisify(execFile)(process.execPath, [script, "--help"]);
-    expect(stdout).toContain(`npm run docs:${name}`);
+    expect(stdout).toContain("npm run docs:gallery");
     expect(stdout).toContain("--quick");
   });
 
   test("exits with code 2 and a one-line error on an unknown option", async () => {
     await expect(promisify(execFile)(process.execPath, [script, "--fast"])).rejects.toMatchObject({
       code: 2,
-      stderr: expect.stringMatching(new RegExp(`^docs:${name}: .*--fast.*\\n$`)),
+      stderr: expect.stringMatching(/^docs:gallery: .*--fast.*\n$/),
     });
   });
 });
