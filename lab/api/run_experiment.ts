@@ -41,7 +41,7 @@ export interface RunExperimentOptions extends LabSettingLists, LabOptions {
   readonly coverage?: 0.5 | 0.9 | 0.99 | 1 | undefined;
 }
 
-/** One run of an experiment: a row of the CSV file that docs/lab/experiments.md describes. */
+/** One run of an experiment: a row of the CSV file that docs/lab/reference.md describes. */
 export interface ExperimentRun {
   /** The settings by CSV column, such as `robots`, `kill_every_ms` or `protocol_k`. */
   readonly settings: Readonly<Record<string, string | number | boolean>>;

@@ -42,7 +42,7 @@ export function parseEdgeList(text: string): { size: number; edges: number[] } {
   const unreachable = labels.filter((_, node) => distances[node] === -1);
   if (unreachable.length > 0) {
     throw new InvalidValueError(
-      `the graph is disconnected: node ${quote(labels[0])} has no path to ${formatThousands(unreachable.length)} of the ${formatThousands(labels.length)} nodes, such as ${quote(unreachable[0])}; keep only its largest component, as docs/lab/topologies.md shows`,
+      `the graph is disconnected: node ${quote(labels[0])} has no path to ${formatThousands(unreachable.length)} of the ${formatThousands(labels.length)} nodes, such as ${quote(unreachable[0])}; keep only its largest component, as docs/lab/network.md shows`,
     );
   }
   return { size: graph.size, edges: graph.edges() };

@@ -1,5 +1,6 @@
 /**
- * The numbers that a protocol's observer has returned, which docs/lab/observers.md describes.
+ * The numbers that a protocol's observer has returned, which docs/lab/writing_protocols.md
+ * describes.
  *
  * @module
  */

@@ -200,12 +200,11 @@ test("the introduction to gossip shows the table of its experiment", async () =>
 
 test("the simulator prints what its tutorial shows", async () => {
   const tutorial = new Tutorial("lab/tutorial");
-  for (const exitCode of [0, 0, 0, 0, 0, 1, 1]) await expectOnScreen(tutorial, exitCode);
-  expect(tutorial.isFinished).toBe(true);
+  while (!tutorial.isFinished) await expectOnScreen(tutorial, 0);
 });
 
-test("the guide to gossipsub's degree shows the figures of its experiments", LONG, async () => {
-  const guide = new Tutorial("lab/gossipsub_degree");
+test("the guide to streams shows the figures of its commands", LONG, async () => {
+  const guide = new Tutorial("lab/streams");
   await expectRun(guide);
   await expectRun(guide);
   expect(guide.isFinished).toBe(true);
@@ -261,60 +260,26 @@ test("the example of each built-in protocol works", async () => {
   expect(guide.isFinished).toBe(true);
 });
 
-test("the examples in the guide to observers work", async () => {
-  const guide = new Tutorial("lab/observers");
-  const expectOutput = async (code: number, pattern: RegExp): Promise<void> =>
+test("the examples in the guide to writing a protocol work", async () => {
+  const guide = new Tutorial("lab/writing_protocols");
+  for (const output of [/died out in 20 of 20[^]*hops\.ts:ttl=5:fanout=3/, /probability/]) {
+    guide.saveFile();
     expect(await guide.start().finished).toMatchObject({
-      code,
-      stdout: expect.stringMatching(pattern),
+      code: 0,
+      stdout: expect.stringMatching(output),
     });
-  guide.saveFile();
-  await expectOutput(1, /smallest +1?\d robots.*decided differently/);
-  await expectOutput(1, /violation reproduced/);
+  }
   await expectRun(guide);
-  await expectOutput(0, /decided/);
   expect(guide.isFinished).toBe(true);
 });
 
-test.each([
-  ["writing_protocols", 0, /died out in 20 of 20[^]*hops\.ts:ttl=5:fanout=3/],
-  ["topologies", 1, /6 robots[^]*barbell\.txt \(7 edges\)/],
-])("the examples in the guide to %s work", async (name, commandsBeforeFile, output) => {
-  const guide = new Tutorial(`lab/${name}`);
-  for (let i = 0; i < commandsBeforeFile; i++) expect((await guide.start().finished).code).toBe(0);
+test("the examples of topologies work", async () => {
+  const guide = new Tutorial("lab/network");
+  expect((await guide.start().finished).code).toBe(0);
   guide.saveFile();
   expect(await guide.start().finished).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(output),
-  });
-  expect(guide.isFinished).toBe(true);
-});
-
-test("the guide to imports wraps flood, and routes over its contacts as a plain loop does", async () => {
-  const guide = new Tutorial("lab/imports");
-  guide.saveFile();
-  expect((await guide.start().finished).code).toBe(0);
-  guide.saveFile();
-  guide.saveFile();
-  execFileSync(process.execPath, ["make_contacts.mjs"], { cwd: guide.cwd });
-  const { stdout } = await hearsay([...guide.nextArgs(), "--json"], { cwd: guide.cwd });
-  expect(guide.isFinished).toBe(true);
-
-  const text = readFileSync(join(guide.cwd, "contacts.json"), "utf8");
-  const contacts: Record<number, [round: number, peer: number][]> = JSON.parse(text);
-  expect(Object.values(contacts).flat()).toHaveLength(2 * 40_000);
-  const reached = new Set([1]);
-  let roundSum = 0;
-  for (let round = 1; round <= 40; round++) {
-    const before = [...reached];
-    for (const id of before)
-      for (const [when, peer] of contacts[id]!) if (when === round) reached.add(peer);
-    roundSum += round * (reached.size - before.length);
-  }
-  expect(reached.size).toBeGreaterThan(100);
-  expect(JSON.parse(stdout).observation.curve.at(-1).values).toEqual({
-    reached: reached.size,
-    mean_round: roundSum / reached.size,
+    stdout: expect.stringMatching(/6 robots[^]*barbell\.txt \(7 edges\)/),
   });
 });
 

@@ -1,7 +1,7 @@
 /**
  * `npm run docs:gallery`: runs the experiments of gallery_entries.ts, checks them against their
  * independent values, and writes docs/results/gallery.md with its charts. It also redraws the chart
- * of docs/lab/gossipsub_degree.md.
+ * of docs/lab/streams.md.
  *
  * @module
  */
@@ -208,7 +208,7 @@ function chartOf(
 }
 
 function degreeChart(): string {
-  const guide = readFileSync(join(ROOT, "docs/lab/gossipsub_degree.md"), "utf8");
+  const guide = readFileSync(join(ROOT, "docs/lab/streams.md"), "utf8");
   const [command] = /^npx hearsay experiment [^`]*\.csv/m.exec(guide)!;
   return chartSvg(runExperiment(command), "cost", parseHTML("<html></html>").document);
 }

@@ -1,6 +1,5 @@
 /**
- * Takes screenshots of the live dashboard (including its empty and error states) and of the chat
- * page.
+ * Takes screenshots of the live dashboard and of the chat page.
  *
  * @module
  */
@@ -11,11 +10,7 @@ import type { Browser, Page } from "playwright-core";
 import { ChatNode } from "../../apps/chat/chat_node.ts";
 import { serveChat } from "../../apps/chat/chat_page.ts";
 import { overUdp } from "../../apps/chat/transports.ts";
-import { LiveFeed } from "../../ui/web/live_feed.ts";
-import { LiveRun } from "../../coordinator/page/live_run.ts";
-import { serveRun } from "../../coordinator/page/live_page.ts";
 import { Moderator } from "../../apps/chat/core/moderation/moderator.ts";
-import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { eventually } from "../../test/support/eventually.ts";
 import { freePorts } from "../../test/support/free_ports.ts";
@@ -66,40 +61,6 @@ export async function captureRun(browser: Browser, directory: string, path: stri
     await new Promise((resolve) => run.once("close", resolve));
     rmSync(join(directory, "demo"), { recursive: true, force: true });
   }
-}
-
-/**
- * Captures the live page in three states: no reports yet, stale reports, and server disconnected.
- */
-export async function captureStatusPages(browser: Browser, directory: string): Promise<void> {
-  const feed = new LiveFeed();
-  const startedAtMs = monotonicNowMs();
-  const metadata = { endS: 0, services: [], faults: [] };
-  const live = new LiveRun({
-    feed,
-    title: "demo",
-    names: [],
-    startedAtMs,
-    metadata: () => metadata,
-  });
-  const server = await serveRun({ live, feed, shows: {}, port: 0, host: "127.0.0.1" });
-  const page = await browser.newPage({
-    viewport: { width: 390, height: 510 },
-  });
-  const capture = async (name: string, status: string): Promise<void> => {
-    await waitForText(page, "#status", status);
-    await page.screenshot({ path: join(directory, `watch-${name}.png`) });
-  };
-  await page.goto(server.url);
-  await capture("empty", "Waiting");
-  for (const robot of ["a", "b", "c", "d", "e"]) {
-    live.onEvent({ kind: "started", robot, atMs: monotonicNowMs() });
-  }
-  await capture("stale", "No recent reports");
-  await server.close();
-  await capture("disconnected", "Disconnected");
-  live.end("over");
-  await page.close();
 }
 
 function createModerator(): Moderator {

@@ -15,7 +15,7 @@ import { pathToFileURL } from "node:url";
 import { protocolSources } from "../../lab/playground/page.ts";
 import { eventually } from "../../test/support/eventually.ts";
 import { startChromium } from "../chromium.ts";
-import { captureChat, captureRun, captureStatusPages } from "./live_pictures.ts";
+import { captureChat, captureRun } from "./live_pictures.ts";
 import { captureMesh } from "./mesh_picture.ts";
 import { buildPlayground } from "./playground.ts";
 import { captureScores } from "./scores_picture.ts";
@@ -102,7 +102,6 @@ try {
   await captureReportParts(report);
   await captureCheck();
   await captureRun(browser, directory, join(IMAGES, "watch.png"));
-  await captureStatusPages(browser, IMAGES);
   await captureChat(browser, join(IMAGES, "chat-page.png"));
   await captureMesh(browser, join(IMAGES, "mesh-dashboard.png"));
   await captureScores(browser);

@@ -3,13 +3,8 @@ import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 
-import {
-  simulate,
-  type SimulationTest,
-  type SimulationError,
-} from "../../../workbench/programs/mod.ts";
+import { simulate, type SimulationError } from "../../../workbench/programs/mod.ts";
 import leaseTest from "../../workbench/programs/fixtures/lease_sim.ts";
-import { runs } from "../../support/runs.ts";
 import { enterTempDirectory, sim } from "./fixture.ts";
 
 const LEASE = join(import.meta.dirname, "../../workbench/programs/fixtures/lease_sim.ts");
@@ -156,12 +151,3 @@ test.each(["--robots 3", "--swarm", "--loss 0.1", "--report a.html", "--deadline
     });
   },
 );
-
-test("the example counter loses an addition unless it persists them", async () => {
-  const options = { seeds: 10, out: false, shrink: false } as const;
-  const file = new URL("../../../docs/examples/counter/test.mjs", import.meta.url);
-  const { default: counterTest } = (await import(file.href)) as { default: SimulationTest };
-  await expect(simulate(options, counterTest)).rejects.toThrow(/has\s+\d+\s+of\s+\d+\s+additions/);
-  vi.stubEnv("FIXED", "1");
-  await simulate({ ...options, seeds: runs(5, 500) }, counterTest);
-});
