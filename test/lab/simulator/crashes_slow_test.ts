@@ -1,4 +1,6 @@
 /** Tests permanent crashes and churn in the simulator, and that its machinery does not affect results. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
@@ -6,8 +8,10 @@ import type { SimulationStep } from "../../../lab/simulator/step.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { chooseProtocol, SPREADING_PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
+import { compileProtocol } from "../../../robots/protocols/compile.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
 import type { Protocol } from "../../../robots/protocols/mod.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
 import { stepsOf } from "./steps.ts";
 
 const FROM_R1 = { words: 1, sources: "r1" };
@@ -247,3 +251,33 @@ test.for<[SettingValues, string]>([
 ])("refuses %o", ([settings, message]) => {
   expect(() => planSimulation(settings)).toThrow(message);
 });
+
+/** Sends in each of its first 40 ticks, which is longer than an isolated robot is allowed to. */
+const RETRY = `export default { promisesConvergence: false, start(robot) {
+  let ticks = 0; return {
+  onTick() { if (ticks++ < 40) robot.send(robot.neighbors[0], "retry"); },
+  isIdle: () => ticks >= 40 }; } };`;
+
+test.for(["rumor", "retry"])(
+  "shared and per-robot state agree on the idle, isolated and restarted robots of %s",
+  (name) => {
+    const retry = join(tempDirectory(), "retry.js");
+    writeFileSync(retry, RETRY);
+    const protocol = name === "retry" ? retry : name;
+    for (const seed of ["1", "2", "3"]) {
+      const { series, protocolSource } = planSimulation({
+        protocol,
+        seed,
+        robots: 30,
+        topology: "ring",
+        crash: 0.4,
+        killEveryMs: 100,
+      });
+      const protocolModule = protocolSource && compileProtocol(protocolSource);
+      const [own, one] = [false, true].map((sharedState) =>
+        simulate(series.base, { checked: false, sharedState, protocolModule }),
+      );
+      expect(one, `seed ${seed}`).toEqual(own);
+    }
+  },
+);

@@ -2,18 +2,13 @@
  * Tests the two phases of a run: faults occur only in the first, and robots must converge before
  * the deadline in the second.
  */
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 
 import { DEFAULT_SCENARIO } from "../../../lab/simulator/scenario.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import type { SimulationStep } from "../../../lab/simulator/step.ts";
 import { swarmScenario } from "../../../lab/simulator/swarm.ts";
-import { planSimulation } from "../../../lab/sweep/plan.ts";
 import { type Rule, RULE_KINDS } from "../../../lib/faults/plan.ts";
-import { compileProtocol } from "../../../robots/protocols/compile.ts";
-import { tempDirectory } from "../../support/hearsay.ts";
 import { runScenario, scenarioWith, stepsOf } from "./steps.ts";
 import { runs } from "../../support/runs.ts";
 
@@ -36,12 +31,6 @@ function firstTickTimes(synchronous: boolean): Set<number> {
   return new Set(ticks.map(({ atMs }) => atMs));
 }
 
-/** Sends in each of its first 40 ticks, which is longer than an isolated robot is allowed to. */
-const RETRY = `export default { promisesConvergence: false, start(robot) {
-  let ticks = 0; return {
-  onTick() { if (ticks++ < 40) robot.send(robot.neighbors[0], "retry"); },
-  isIdle: () => ticks >= 40 }; } };`;
-
 describe("swarm scenarios", () => {
   test("shared and per-robot state objects produce the same outcome", () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
@@ -53,30 +42,6 @@ describe("swarm scenarios", () => {
       expect(one, `seed ${seed}`).toEqual(own);
     }
   });
-
-  test.for(["rumor", "retry"])(
-    "shared and per-robot state agree on the idle, isolated and restarted robots of %s",
-    (name) => {
-      const retry = join(tempDirectory(), "retry.js");
-      writeFileSync(retry, RETRY);
-      const protocol = name === "retry" ? retry : name;
-      for (const seed of ["1", "2", "3"]) {
-        const { series, protocolSource } = planSimulation({
-          protocol,
-          seed,
-          robots: 30,
-          topology: "ring",
-          crash: 0.4,
-          killEveryMs: 100,
-        });
-        const protocolModule = protocolSource && compileProtocol(protocolSource);
-        const [own, one] = [false, true].map((sharedState) =>
-          simulate(series.base, { checked: false, sharedState, protocolModule }),
-        );
-        expect(one, `seed ${seed}`).toEqual(own);
-      }
-    },
-  );
 
   test("no faults occur after the fault phase, and robots converge before the deadline", () => {
     let faults = 0;

@@ -8,10 +8,7 @@ import { recordingLogger } from "./recording_logger.ts";
 
 const KEYS = [new Uint8Array(32).fill(1)];
 const OTHER_KEYS = [new Uint8Array(32).fill(2)];
-const GUIDE = readFileSync(
-  new URL("../../../docs/mesh/reference.md", import.meta.url),
-  "utf8",
-);
+const GUIDE = readFileSync(new URL("../../../docs/mesh/reference.md", import.meta.url), "utf8");
 
 type Setup = MeshOptions | ((sim: MeshSimulation) => MeshOptions | Promise<MeshOptions>);
 
