@@ -9,7 +9,7 @@
  * @module
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { getPriority, loadavg, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Command } from "commander";
 import { planSimulation } from "../lab/sweep/plan.ts";
@@ -104,7 +104,6 @@ export interface RecordedTrials {
 export const agreementWithGossipsub: Benchmark = {
   name: "agreement:gossipsub",
   description: "deliveries of simulated gossipsub vs. real js-libp2p",
-  page: "gossipsub.md",
   async run(context) {
     const settings = context.quick ? { "20 robots": { robots: 20, words: 10 } } : SETTINGS;
     const recorded = await runRealNodes(settings, SLOW_PLAN, context);
@@ -120,7 +119,6 @@ export const agreementWithGossipsub: Benchmark = {
 export const gossipsubAtFullSpeed: Benchmark = {
   name: "agreement:libp2p-cpu",
   description: "simulated gossipsub vs. js-libp2p at full speed",
-  page: "gossipsub.md",
   async run(context) {
     const recorded: RecordedTrials[] = [];
     // The settings run one at a time, so that they do not compete for the CPU.
@@ -128,11 +126,9 @@ export const gossipsubAtFullSpeed: Benchmark = {
       const settings = { [`${latencyMs} ms`]: { latencyMs, words: 20 } };
       recorded.push(...(await runRealNodes(settings, FULL_SPEED_PLAN, context)));
     }
-    const load = `The machine's load average was ${loadavg()[0]!.toFixed(1)}, and the benchmark's nice value was ${getPriority()}.`;
     context.progress("simulating");
     return {
       rows: rowsOf(recorded).map(({ target: _target, ...row }) => row),
-      sections: { load },
       files: { "gossipsub-cpu.json": `${JSON.stringify(recorded, null, 2)}\n` },
     };
   },

@@ -70,7 +70,6 @@ export interface RecordedCluster extends ClusterSetting, BusTraffic {
 export const agreementWithRedis: Benchmark = {
   name: "agreement:redis",
   description: "simulated vs. real gossip of Redis Cluster",
-  page: "redis_cluster.md",
   async run({ redisServer: { binary, info }, clusters: selection, quick, progress }) {
     if (process.platform !== "linux" || !binary || !isVersionAtLeast(info.version, "7.0")) {
       const skipReason = "needs Linux and an executable of Redis 7 or later";

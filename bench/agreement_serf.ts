@@ -91,7 +91,6 @@ export interface RecordedSerf {
 export const agreementWithSerf: Benchmark = {
   name: "agreement:serf",
   description: "failure detection of simulated SWIM vs. real Serf",
-  page: "serf.md",
   async run({ quick, progress }) {
     if (!isSerfInstalled() || !Network.canDrop()) {
       const skipReason = isSerfInstalled() ? NO_FIREWALL : NO_SERF;

@@ -37,17 +37,13 @@ export interface Benchmark {
    * benchmarks that have any. @default 0
    */
   readonly headlineRowCount?: number;
-  /** Page in docs/results/ that records the results. @default "benchmarks.md" */
-  readonly page?: string;
   run(context: BenchContext): Promise<Measurement>;
 }
 
 export interface Measurement {
   readonly rows: readonly Row[];
-  /** Charts and data by file name, which are saved next to the benchmark's page. */
+  /** Charts and data by file name, which are saved in docs/results/. */
   readonly files?: Readonly<Record<string, string>>;
-  /** Markdown for further generated sections of the benchmark's page, by section name. */
-  readonly sections?: Readonly<Record<string, string>>;
 }
 
 export interface Target {

@@ -115,7 +115,7 @@ function hasGo(): boolean {
 }
 
 function skipped(label: string): Measurement {
-  const skipReason = "needs Go and PUBLIC_HISTORIES (see docs/results/benchmarks.md)";
+  const skipReason = "needs Go and PUBLIC_HISTORIES (see bench/README.md)";
   return { rows: [{ label, ours: "", value: 0, unit: "count", skipReason }] };
 }
 

@@ -10,15 +10,13 @@ import { withDeadline } from "../lib/platform/deadline.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import type { RedisInfo } from "../redis_server/server_info.ts";
 import { type Benchmark, type BenchContext, type Measurement, meetsTarget } from "./benchmark.ts";
-import { BENCHMARKS, HELP, type Options, parseOptions } from "./command_line.ts";
+import { HELP, type Options, parseOptions } from "./command_line.ts";
 import { killChildren } from "./peer.ts";
-import { record, summarize } from "./record.ts";
+import { record } from "./record.ts";
 import { startRedis } from "./redis_server.ts";
 import { report } from "./report.ts";
 
-const ROOT = join(import.meta.dirname, "..");
-
-const NAMES = BENCHMARKS.map(({ name }) => name);
+const RESULTS = join(import.meta.dirname, "../docs/results");
 
 /** Timeout for one benchmark. The longest measures Redis Clusters, for about 20 minutes. */
 const BENCHMARK_TIMEOUT_MS = 1_500_000;
@@ -58,7 +56,7 @@ async function measure({ benchmarks, clusters, isSummary, json, quick }: Options
     if (!json)
       process.stdout.write(`${machine}${quick ? ", quick mode: results are not reliable" : ""}\n`);
     for (const [i, benchmark] of benchmarks.entries()) {
-      const { name } = benchmark;
+      const { name, headlineRowCount = 0 } = benchmark;
       const progress = progressLine(`[${i + 1}/${benchmarks.length}] ${name}`);
       const startMs = performance.now();
       const context = { redisUrl: redis.url, redisServer: redis, clusters, quick, progress };
@@ -69,10 +67,11 @@ async function measure({ benchmarks, clusters, isSummary, json, quick }: Options
         process.stderr.write(`\n${title} failed: ${result.error}\n`);
         continue;
       }
-      const { headline, missed } = summarize(benchmark, result.rows);
-      const shown = isSummary ? [...headline, ...missed] : result.rows;
+      const shown = result.rows.filter(
+        (row, index) => !isSummary || index < headlineRowCount || meetsTarget(row) === false,
+      );
       if (!json) process.stdout.write(`\n${report(title, shown)}\n\n`);
-      if (isRecorded && !record(benchmark, result, { root: ROOT, names: NAMES, date, machine })) {
+      if (isRecorded && !record(name, result, { directory: RESULTS, date, machine })) {
         const { skipReason } = result.rows.find((row) => row.skipReason !== undefined)!;
         process.stderr.write(`${name} was not recorded: ${skipReason}\n`);
       }

@@ -13,11 +13,10 @@ import {
   type ScaleResults,
   type TickCost,
 } from "./scale_measures.ts";
-import { describeShards, scalePage } from "./scale_page.ts";
 
 const FULL_PLAN = {
-  robots: [100, 1000, 3000, 10_000],
-  shards: [1, 2, 3],
+  robotsMin: 100,
+  robotsMax: 10_000,
   /** About the most processes that two cores run at the full gossip rate. */
   processesMax: 50,
   /** The size of the groups in the largest run, which has ten of them. */
@@ -27,8 +26,8 @@ const FULL_PLAN = {
 };
 
 const QUICK_PLAN: typeof FULL_PLAN = {
-  robots: [100, 1000],
-  shards: [3],
+  robotsMin: 100,
+  robotsMax: 1000,
   processesMax: 10,
   groupSizeMax: 200,
   windowMs: 1000,
@@ -41,28 +40,17 @@ const PROCESSES = 2;
 export const scaleRuns: Benchmark = {
   name: "scale:runs",
   description: "cost of real runs with up to 100,000 robots",
-  page: "scale.md",
   async run(context) {
     const results = await measure(context);
-    return {
-      rows: [...largeRunRows(results), ...tickRows(results), heapRow(results)],
-      ...scalePage(results),
-    };
+    return { rows: [...largeRunRows(results), ...tickRows(results), heapRow(results)] };
   },
 };
 
 async function measure({ quick, progress }: BenchContext): Promise<ScaleResults> {
   const plan = quick ? QUICK_PLAN : FULL_PLAN;
-  const robotsMax = Math.max(...plan.robots);
+  const { robotsMin, robotsMax } = plan;
   // Discard the first run, which builds the robot bundle and fills the compile cache.
-  await measureRun({ robots: Math.min(...plan.robots), processes: PROCESSES, shards: 1 });
-  const runs: RunCost[] = [];
-  for (const robots of plan.robots) {
-    for (const shards of plan.shards) {
-      progress(`${robots} robots on ${describeShards(shards)}`);
-      runs.push(await measureRun({ robots, processes: PROCESSES, shards }));
-    }
-  }
+  await measureRun({ robots: robotsMin, processes: PROCESSES, shards: 1 });
   const largeRun = (groups: number, size: number, shards: number): Promise<RunCost> => {
     progress(`${groups * size} robots in groups of ${size} on ${describeShards(shards)}`);
     return measureRun({ robots: groups * size, processes: groups, shards });
@@ -77,19 +65,22 @@ async function measure({ quick, progress }: BenchContext): Promise<ScaleResults>
     return measureTicks({ robots, processes, shards: 1 }, plan.windowMs);
   };
   const ticks = {
-    smallest: await tickCost(Math.min(...plan.robots), PROCESSES),
+    smallest: await tickCost(robotsMin, PROCESSES),
     largest: await tickCost(robotsMax, PROCESSES),
     oneProcess: await tickCost(1000, 1),
     processEach: await tickCost(plan.processesMax, plan.processesMax),
-    manyProcesses: await tickCost(1000, plan.processesMax / 2),
   };
   progress(`heap of ${robotsMax} robots`);
   const layout = { robots: robotsMax, processes: PROCESSES, shards: 1 };
-  return { runs, largeRuns, ticks, heap: await measureHeap(layout, plan.heapTimesMs) };
+  return { largeRuns, ticks, heap: await measureHeap(layout, plan.heapTimesMs) };
 }
 
 /** Returns the CPU time of a run per robot. */
 export const cpuUs = (run: RunCost): number => (1000 * run.cpuMs) / run.robots;
+
+export function describeShards(shards: number): string {
+  return shards === 1 ? "one Redis" : `${shards} shards`;
+}
 
 function largeRunRows({ largeRuns: { oneGroup, tenGroups, sharded } }: ScaleResults): Row[] {
   const meanBytes = sharded.trafficBytes / sharded.shards;

@@ -9,15 +9,13 @@ import { DEFAULT_SCENARIO, type RobotScenario } from "../lab/simulator/scenario.
 import { simulate } from "../lab/simulator/simulate.ts";
 import type { Rule } from "../lib/faults/plan.ts";
 import { DEFAULT_LATENCY } from "../lib/gossip/network.ts";
-import { median, sum } from "../tools/statistics.ts";
+import { sum } from "../tools/statistics.ts";
 import { atMost, type Benchmark, type Row } from "./benchmark.ts";
 import { figure } from "./report.ts";
-import { interleave } from "./rounds.ts";
-import { measureRounds, measureTicks, type TickCost } from "./scale_measures.ts";
-import { numberTable } from "./scale_page.ts";
+import { measureTicks, type TickCost } from "./scale_measures.ts";
 
-const FULL_PLAN = { robots: 20_000, processes: 40, windowMs: 8000, runs: 3, seeds: 10 };
-const QUICK_PLAN = { robots: 1000, processes: 4, windowMs: 1000, runs: 1, seeds: 1 };
+const FULL_PLAN = { robots: 20_000, processes: 40, windowMs: 8000, seeds: 10 };
+const QUICK_PLAN = { robots: 1000, processes: 4, windowMs: 1000, seeds: 1 };
 
 /** Duration of a simulated partition, which is long enough for each side to share what it has. */
 const PARTITION_MS = 1500;
@@ -25,42 +23,19 @@ const PARTITION_MS = 1500;
 export const scaleProcesses: Benchmark = {
   name: "scale:processes",
   description: "cost of 20,000 robots in 2 and in 40 processes",
-  page: "scale.md",
   async run({ quick, progress }) {
-    const { robots, processes, windowMs, runs } = quick ? QUICK_PLAN : FULL_PLAN;
+    const { robots, processes, windowMs } = quick ? QUICK_PLAN : FULL_PLAN;
     const layout = (count: number) => ({ robots, processes: count, shards: 1 });
     progress("ticks");
     const few = await measureTicks(layout(2), windowMs);
     const many = await measureTicks(layout(processes), windowMs);
-    progress("rounds to converge");
-    const rounds = await interleave(
-      runs,
-      { few: () => measureRounds(layout(2)), many: () => measureRounds(layout(processes)) },
-      { skipWarmUp: true },
-    );
-    return {
-      rows: costRows(few, many),
-      sections: {
-        ticks: numberTable(
-          [
-            "Robots",
-            "Processes",
-            "Ticks per robot and second",
-            "Total CPU per tick (µs)",
-            "Redis commands per message",
-            "Rounds to converge",
-          ],
-          [tableRow(few, rounds.few), tableRow(many, rounds.many)],
-        ),
-      },
-    };
+    return { rows: costRows(few, many) };
   },
 };
 
 export const scaleRounds: Benchmark = {
   name: "scale:rounds",
   description: "simulated rounds of groups under loss and partitions",
-  page: "scale.md",
   async run({ quick, progress }) {
     const { robots, processes, seeds } = quick ? QUICK_PLAN : FULL_PLAN;
     const size = robots / processes;
@@ -86,11 +61,6 @@ export const scaleRounds: Benchmark = {
     return { rows };
   },
 };
-
-function tableRow(cost: TickCost, rounds: readonly number[]): number[] {
-  const { robots, processes, rateHz, totalCpuUs, commands, messages } = cost;
-  return [robots, processes, rateHz, totalCpuUs, commands / messages, median(rounds)];
-}
 
 function costRows(few: TickCost, many: TickCost): Row[] {
   const row = (label: string, unit: string, of: (cost: TickCost) => number) => ({

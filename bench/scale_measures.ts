@@ -23,9 +23,6 @@ const HEAP_PROBES = 5;
 export interface RunCost extends Required<Layout> {
   readonly elapsedMs: number;
   readonly cpuMs: number;
-  readonly redisCpuMs: number;
-  /** Mean number of ticks per robot. */
-  readonly rounds: number;
   /** Sum of the peak resident set sizes of all processes. */
   readonly memoryBytes: number;
   readonly trafficBytes: number;
@@ -36,10 +33,7 @@ export interface RunCost extends Required<Layout> {
 
 /** Costs per robot tick after convergence. */
 export interface TickCost extends Required<Layout> {
-  /** Achieved ticks per robot and second. */
-  readonly rateHz: number;
   readonly robotCpuUs: number;
-  readonly redisCpuUs: number;
   /** CPU time of the robots, Redis and the coordinator. */
   readonly totalCpuUs: number;
   readonly trafficBytes: number;
@@ -55,11 +49,8 @@ export interface HeapSample {
 }
 
 export interface ScaleResults {
-  readonly runs: readonly RunCost[];
   readonly largeRuns: Readonly<Record<"oneGroup" | "sharded" | "tenGroups", RunCost>>;
-  readonly ticks: Readonly<
-    Record<"processEach" | "oneProcess" | "manyProcesses" | "smallest" | "largest", TickCost>
-  >;
+  readonly ticks: Readonly<Record<"processEach" | "oneProcess" | "smallest" | "largest", TickCost>>;
   /** The heap of the largest run over time. */
   readonly heap: readonly HeapSample[];
 }
@@ -74,9 +65,7 @@ export function measureRun(layout: Layout): Promise<RunCost> {
     const sampler = setInterval(() => {
       peaks = pids.map((pid, i) => peakRssBytes(pid) || peaks[i]!);
     }, MEMORY_SAMPLE_MS);
-    const { robotsComplete, restarts, ticks } = await run
-      .result()
-      .finally(() => clearInterval(sampler));
+    const { robotsComplete, restarts } = await run.result().finally(() => clearInterval(sampler));
     if (restarts > 0) throw new Error(`cannot measure memory: ${restarts} processes restarted`);
     if (robotsComplete !== layout.robots)
       throw new Error(`only ${robotsComplete} of ${layout.robots} robots completed`);
@@ -87,8 +76,6 @@ export function measureRun(layout: Layout): Promise<RunCost> {
       elapsedMs: monotonicNowMs() - before.atMs,
       processes: robotPids.length,
       cpuMs: usedCpuMs,
-      redisCpuMs: sum(run.shards.pids.map(cpuMs)),
-      rounds: ticks / layout.robots,
       memoryBytes: sum(peaks),
       trafficBytes: sum(shardBytes),
       busiestShardBytes: Math.max(...shardBytes),
@@ -105,7 +92,6 @@ export function measureTicks(layout: Required<Layout>, windowMs: number): Promis
       commands: await run.shards.commands(),
       atMs: monotonicNowMs(),
       robotCpuUs: cpuUs(robotPids),
-      redisCpuUs: cpuUs(run.shards.pids),
       totalCpuUs: cpuUs([...robotPids, ...run.shards.pids, run.coordinatorPid]),
     });
     await run.converged();
@@ -119,20 +105,13 @@ export function measureTicks(layout: Required<Layout>, windowMs: number): Promis
     const perTick = (name: keyof typeof before): number => (after[name] - before[name]) / ticked;
     return {
       ...layout,
-      rateHz: (1000 * ticked) / (after.atMs - before.atMs) / layout.robots,
       robotCpuUs: perTick("robotCpuUs"),
-      redisCpuUs: perTick("redisCpuUs"),
       totalCpuUs: perTick("totalCpuUs"),
       trafficBytes: perTick("trafficBytes"),
       commands: perTick("commands"),
       messages: sent / ticked,
     };
   });
-}
-
-/** Returns the mean ticks per robot until all have the secret. */
-export function measureRounds(layout: Layout): Promise<number> {
-  return ScaleRun.use({ ...layout, mode: "random" }, (run) => run.converged());
 }
 
 /** Samples the heap at each of `timesMs` after launch, but not before convergence. */

@@ -28,8 +28,6 @@ const MODE_FLAGS = {
   complete: ["--seed=1", "--wait-for-all"],
   /** The robots keep gossiping after convergence instead of electing a winner. */
   endless: ["--seed=1", "--timeout=1h", "--quiet-period=1h"],
-  /** Each run has another seed. */
-  random: ["--timeout=1h", "--wait-for-all"],
 };
 
 /** A run that emits no event for this long has stalled. */
@@ -48,7 +46,6 @@ export interface RunOptions extends Layout {
 
 export class ScaleRun {
   readonly shards: RedisShards;
-  readonly #options: RunOptions;
   readonly #directory: string;
   readonly #store: RunStore;
   readonly #coordinator: ChildProcess;
@@ -71,7 +68,6 @@ export class ScaleRun {
 
   private constructor(options: RunOptions, shards: RedisShards, directory: string) {
     this.shards = shards;
-    this.#options = options;
     this.#directory = directory;
     this.#store = new RunStore(connect(shards.url), RUN);
     const args = [CLI, ...runArguments(options), "--redis", shards.url, "--runs-dir", directory];
@@ -105,19 +101,16 @@ export class ScaleRun {
     });
   }
 
-  /** Waits until every robot knows the whole secret. Returns the mean ticks per robot until then. */
-  async converged(): Promise<number> {
+  /** Waits until every robot knows the whole secret. */
+  async converged(): Promise<void> {
     const { length: processes } = await this.robotPids();
     const reader = new EventReader(this.#store.redis, this.#store.keys);
     const complete = new Set<string>();
-    let ticks = 0;
     await this.#waitFor("convergence", async () =>
-      (await reader.read(EVENT_TIMEOUT_MS)).some((event) => {
-        if (event.kind === "ticked") ticks += event.count ?? 1;
-        return isComplete(event) && complete.add(event.robot).size === processes;
-      }),
+      (await reader.read(EVENT_TIMEOUT_MS)).some(
+        (event) => isComplete(event) && complete.add(event.robot).size === processes,
+      ),
     );
-    return ticks / this.#options.robots;
   }
 
   /** Counts what the robots reported between two past times of the monotonic clock. */

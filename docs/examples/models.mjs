@@ -94,6 +94,47 @@ function cyclon({ robots, rounds = 50, size = 20, swap = 8, crash = 0 }) {
   };
 }
 
+/** Returns the fraction of the honest robots that a random publisher reaches through honest ones. */
+function honestReach({ robots, silent = 0, degree = 16 }) {
+  const neighbors = randomRegularGraph(robots, degree);
+  const isHonest = (robot) => robot + 1 > silent * robots;
+  const publisher = below(robots);
+  const reached = new Set([publisher]);
+  for (const robot of reached) {
+    for (const peer of neighbors[robot]) if (isHonest(peer)) reached.add(peer);
+  }
+  const audience = neighbors.filter((_, robot) => isHonest(robot) && robot !== publisher);
+  return (reached.size - 1) / audience.length;
+}
+
+/** Links each robot to the nearest ones on a ring, and then swaps the ends of random pairs of links. */
+function randomRegularGraph(robots, degree) {
+  const neighbors = Array.from({ length: robots }, () => new Set());
+  const links = [];
+  function link(index, a, b) {
+    links[index] = random() < 0.5 ? [a, b] : [b, a];
+    neighbors[a].add(b);
+    neighbors[b].add(a);
+  }
+  for (let a = 0; a < robots; a++) {
+    for (let step = 1; step <= degree / 2; step++) link(links.length, a, (a + step) % robots);
+  }
+  for (let swap = 0; swap < 5 * links.length; swap++) {
+    const first = below(links.length);
+    const second = below(links.length);
+    const [a, b] = links[first];
+    const [c, d] = links[second];
+    if (a === d || b === c || neighbors[a].has(d) || neighbors[c].has(b)) continue;
+    for (const [from, to] of [links[first], links[second]]) {
+      neighbors[from].delete(to);
+      neighbors[to].delete(from);
+    }
+    link(first, a, d);
+    link(second, c, b);
+  }
+  return neighbors;
+}
+
 /** Picks a random neighbor of one of n robots, for each topology. */
 const NEIGHBOR = {
   complete: (robot, n) => (robot + 1 + below(n - 1)) % n,
@@ -134,13 +175,16 @@ const MODELS = {
   "push-sum-error": (options) => pushSum(options).error,
   "cyclon-deviation": (options) => cyclon(options).deviation,
   "cyclon-dead-links": (options) => cyclon(options).deadLinks,
+  "honest-reach": honestReach,
 };
 
 const [model, ...args] = process.argv.slice(2);
 const options = { robots: 1000, runs: 100 };
 for (const [name, text] of args.map((arg) => arg.split("=")))
   options[name] = Number.isNaN(Number(text)) ? text : Number(text);
-const NAMES = "runs robots exchange loss topology k rounds size swap crash".split(" ");
+const NAMES = "runs robots exchange loss topology k rounds size swap crash silent degree".split(
+  " ",
+);
 if (model in MODELS && Object.keys(options).every((name) => NAMES.includes(name))) {
   console.log(mean(Array.from({ length: options.runs }, () => MODELS[model](options))));
 } else {

@@ -87,8 +87,8 @@ const FILE_WIDTH = 900;
 const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 
 /** Returns a figure as an SVG file that follows the reader's color scheme. */
-export function figureFile(figure: Figure, document: Document): string {
-  return `${figureSvg(figure, document, FILE_WIDTH).replace(">", `><style>${FIGURE_STYLE}</style>`)}\n`;
+export function figureFile(figure: Figure, document: Document, width: number = FILE_WIDTH): string {
+  return `${figureSvg(figure, document, width).replace(">", `><style>${FIGURE_STYLE}</style>`)}\n`;
 }
 
 /**

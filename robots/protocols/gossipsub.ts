@@ -13,7 +13,7 @@
  *
  * It omits topics, peer scores, peer exchange, direct peers, validation, the limits on spam, and
  * version 1.2's IDONTWANT, which saves copies of large messages on slow links. TCP would repeat a
- * lost message, but here it stays lost. The project's docs/results/gossipsub.md compares the two.
+ * lost message, but here it stays lost. The project's docs/results/predictions.md compares the two.
  *
  * @module
  */

@@ -6,67 +6,63 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, expectTypeOf, it } from "vitest";
 import { atMost, type Row, type Target } from "../../bench/benchmark.ts";
 import { BENCHMARKS } from "../../bench/command_line.ts";
-import { record } from "../../bench/record.ts";
+import { readRecord, record } from "../../bench/record.ts";
+import { PAGES, withTables } from "../../bench/tables.ts";
 
-const README = "bench/README.md";
-const RESULTS = "docs/results/benchmarks.md";
-const NAMES = BENCHMARKS.map(({ name }) => name);
-
-let root: string;
+let directory: string;
 
 beforeEach(async () => {
-  root = mkdtempSync(join(tmpdir(), "hearsay-test-"));
-  for (const path of [README, "docs/results"])
-    await cp(join(import.meta.dirname, "../..", path), join(root, path), { recursive: true });
+  directory = mkdtempSync(join(tmpdir(), "hearsay-test-"));
+  await cp(join(import.meta.dirname, "../../docs/results"), directory, { recursive: true });
 });
 
-afterEach(() => rmSync(root, { recursive: true }));
+afterEach(() => rmSync(directory, { recursive: true }));
 
 function row(label: string, limit: number): Row {
   return { label, ours: "1 s", baseline: "1 s floor", value: 1, target: atMost(limit) };
 }
 
 function recordRows(name: string, rows: Row[]): boolean {
-  const options = { root, names: NAMES, date: "today", machine: "a laptop" };
-  return record(BENCHMARKS[NAMES.indexOf(name)]!, { rows }, options);
+  return record(name, { rows }, { directory, date: "today", machine: "a laptop" });
 }
 
-function read(path: string): string {
-  return readFileSync(join(root, path), "utf8");
+function read(page: string): string {
+  return readFileSync(join(directory, page), "utf8");
 }
 
-function readWithoutStart(): string[] {
-  return [
-    read(README).replaceAll(/^\| start .*\n/gm, ""),
-    read(RESULTS).replace(/made by the start benchmark[^]*made by the start benchmark/, ""),
-  ];
-}
+it("updates the table that shows a benchmark", () => {
+  recordRows("wire:rate", [row("fast", 2)]);
+  expect(read("benchmarks.md")).toContain("| fast | 1 s | 1 s floor | 1x |");
+  expect(read("benchmarks.md")).toContain("`npm run bench -- wire:rate` on today: a laptop.");
+});
 
-it("lists the headline rows and other missed targets in the README, and every row in the results", () => {
-  recordRows("start", [row("headline", 2), row("detail", 2), row("slow detail", 0.5)]);
-  const tables = read(README).split("## Other missed targets");
-  expect(tables.map((table) => table.match(/^\| start .*/gm))).toEqual([
-    ["| start | headline | 1 s | 1 s floor | 1x | <= 2x | reached | today |"],
-    ["| start | slow detail | 1x | <= 0.5x |"],
+it("records every row of a benchmark that has no table, and lists its missed targets", () => {
+  recordRows("start", [row("detail", 2), row("slow detail", 0.5)]);
+  expect(readRecord(directory)["start"]!.rows).toHaveLength(2);
+  expect(read("benchmarks.md").match(/^.* detail \|.*/gm)).toEqual([
+    "| `start` | slow detail | 1x | <= 0.5x |",
   ]);
-  expect(read(RESULTS)).toContain("| detail | 1 s |");
-  expect(read(RESULTS)).toContain("`npm run bench -- start` on today: a laptop.");
 });
 
 it("keeps the recorded results of the benchmarks that did not run", () => {
-  const before = readWithoutStart();
-  recordRows("start", [row("headline", 2), row("slow detail", 0.5)]);
-  expect(readWithoutStart()).toEqual(before);
+  const before = readRecord(directory);
+  recordRows("start", [row("detail", 2)]);
+  expect(readRecord(directory)).toEqual({ ...before, start: expect.anything() });
 });
 
 it("keeps the recorded results of a benchmark that skipped a row", () => {
-  const before = [read(README), read(RESULTS)];
+  const before = readRecord(directory);
   expect(recordRows("start", [row("a", 2), { ...row("b", 2), skipReason: "no serf" }])).toBe(false);
-  expect([read(README), read(RESULTS)]).toEqual(before);
+  expect(readRecord(directory)).toEqual(before);
 });
 
-it("finds a section for every benchmark", () => {
-  for (const name of NAMES) expect(recordRows(name, [row("result", 2)])).toBe(true);
+it("has a record of exactly the benchmarks that exist", () => {
+  const names = BENCHMARKS.map(({ name }) => name);
+  expect(Object.keys(readRecord(directory)).sort()).toEqual(names.sort());
+});
+
+it.each(PAGES)("%s shows the recorded results", (page) => {
+  expect(read(page)).toBe(withTables(page, read(page), readRecord(directory)));
 });
 
 it("allows a target only on a ratio or a count", () => {

@@ -11,18 +11,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseHTML } from "linkedom";
 import { chartFigure, chartSvg } from "../../lab/charts/charts.ts";
-import { figureFile, type FigureMark } from "../../lab/charts/figure.ts";
+import { type Figure, figureFile, type FigureMark } from "../../lab/charts/figure.ts";
 import {
   type CombinationSummary,
   cutOffOf,
-  describeMeasure,
   type ExperimentSummary,
   formatMeasure,
   formatValue,
 } from "../../lab/charts/summary.ts";
-import { capitalize, percent } from "../../lib/format.ts";
+import { percent } from "../../lib/format.ts";
 import { ROOT } from "../entries.ts";
-import { GALLERY, type GalleryEntry } from "./gallery_entries.ts";
+import { GALLERY, type GalleryEntry, type Levels } from "./gallery_entries.ts";
+import { thumbnailSvg } from "./gallery_thumbnail.ts";
 import { markdownTable } from "./markdown_parts.ts";
 import { pageCommand } from "./page_command.ts";
 
@@ -31,26 +31,37 @@ const ABOUT = "Run and check the experiments of docs/results/gallery.md, and wri
 /** The relative tolerance for formulas and scripts. The scripts have a sampling error of their own. */
 const TOLERANCE = 0.03;
 
+/** Charts are narrower than those that `experiment` saves, so that a phone can show their text. */
+const CHART_WIDTH = 560;
+
 const INTRODUCTION = `# Gallery
 
-Each entry answers a question about gossip with one command, and checks the answer against a formula, an independent script or a
-real system. No constant is fitted. A *robot* is a node, and a *word* is a piece of news.`;
+Each picture leads to a question about gossip, and to the command that answers it. A *robot* is a node, and a *word* is a piece of news.`;
 
-const METHOD = `Paste a command to get exactly our numbers, and a page of charts, in less than a minute. Our values are simulated means with 95%
-confidence intervals, and a value without one was the same in every run. [Experiments](../lab/experiments.md) explains
-how to ask your own question.
+const METHOD = `Paste an entry's command to get exactly our numbers, and a page of charts, in less than a minute. [Experiments](../lab/experiments.md) explains
+how to ask your own question. The charts show simulated means with 95% confidence intervals, beside the
+[independent values](#how-the-answers-are-checked) that we check them against.
 
 With \`--synchronous\`, all robots act at the same moment, as in textbook models. Without it, a word can take several hops in one
 round, so it needs fewer rounds.`;
 
-const CLOSING = `## How this page is checked
+const CHECKS = `## How the answers are checked
 
-In a clone, \`npm run docs:gallery\` runs every command and writes this page. It fails if two values differ by more than the larger
-of the entry's tolerances, or if a prediction that is shown as wrong turns out to be right.
+Each entry is compared with a formula, an independent script or a real system, and no constant is fitted. The lists below give one
+point of each chart, with the simulated value first.
 
-The scripts are in [models.mjs](../examples/models.mjs), which imports nothing from hearsay. We wrote them from the same rules as the protocols,
-so they check the simulator and the code, but not our reading of a paper. No value on this page is quoted from a paper. Each
-[protocol's](../lab/protocols.md) source file cites its origin. The values of real systems are recorded by the linked benchmarks.`;
+In a clone, \`npm run docs:gallery\` runs every command, compares every point that has an independent value, and writes this page. It fails if two
+values differ by more than ${percent(TOLERANCE)} and also by more than twice the simulation's margin of error. Real systems are noisier, so each has a limit of its own.`;
+
+/** The heading and the introduction of the checks against each kind of source. */
+const SOURCES: Readonly<Record<GalleryEntry["source"]["kind"], string>> = {
+  formula: "### Formulas",
+  "independent script": `### Independent scripts
+
+The script [models.mjs](../examples/models.mjs) imports nothing from hearsay. We wrote its models from the same rules as the protocols,
+so they check the simulator and the code, but not our understanding of a paper.`,
+  "real system": "### Real systems",
+};
 
 /** A combination that has an independent value. */
 interface Comparison {
@@ -64,22 +75,29 @@ interface Comparison {
 await pageCommand("docs:gallery", ABOUT, (quick, directory) => {
   const index: string[][] = [];
   const sections: string[] = [];
+  const checks: { kind: string; item: string }[] = [];
   for (const [group, entries] of Object.entries(GALLERY)) {
-    index.push([`**${group}**`, "", "", "", "", ""]);
     sections.push(`## ${group}`);
     for (const entry of quick ? entries.slice(0, 1) : entries) {
       const summary = runExperiment(commandOf(entry));
       const comparisons = compare(entry, summary);
-      const table = tableOf(entry, summary, comparisons);
-      process.stdout.write(`${entry.question}\n${table}\n\n`);
+      process.stdout.write(`${entry.question}\n${tableOf(entry, summary, comparisons)}\n\n`);
       for (const comparison of comparisons) check(entry, summary, comparison);
-      index.push(indexRow(entry, comparisons));
-      sections.push(sectionOf(entry, summary, table));
-      directory?.write(`gallery-${entry.name}.svg`, chartOf(entry, summary, comparisons));
+      index.push(indexRow(entry, summary));
+      sections.push(sectionOf(entry));
+      checks.push({ kind: entry.source.kind, item: checkItem(entry, comparisons) });
+      const figure = figureOf(entry, summary, comparisons);
+      const chart = figureFile(figure, parseHTML("<html></html>").document, CHART_WIDTH);
+      directory?.write(`gallery-${entry.name}.svg`, chart);
+      directory?.write(`gallery-${entry.name}-small.svg`, thumbnailSvg(figure));
     }
   }
-  const header = ["question", "protocol", "example", "ours", "independent", "source"];
-  const parts = [INTRODUCTION, markdownTable(header, index), METHOD, ...sections, CLOSING];
+  const lists = Object.entries(SOURCES).flatMap(([kind, heading]) => [
+    heading,
+    checks.flatMap((each) => (each.kind === kind ? each.item : [])).join("\n"),
+  ]);
+  const pictures = markdownTable(["chart", "question and answer"], index);
+  const parts = [INTRODUCTION, pictures, METHOD, ...sections, CHECKS, ...lists];
   directory?.write("gallery.md", `${parts.join("\n\n")}\n`);
   if (!quick) directory?.write("gossipsub-degree-cost.svg", degreeChart());
 });
@@ -108,10 +126,14 @@ function compare({ source, headline }: GalleryEntry, summary: ExperimentSummary)
   return summary.combinations.flatMap((row) => {
     const independent = source.valueAt(row.levels);
     if (independent === undefined) return [];
-    const isHeadline = Object.entries(headline.levels).every(([k, v]) => row.levels[k] === v);
+    const isHeadline = hasLevels(row, headline.levels);
     const cells = [formatMeasure(row, summary.measure), formatValue(independent)];
     return { row, independent, isHeadline, cells };
   });
+}
+
+function hasLevels(row: CombinationSummary, levels: Levels): boolean {
+  return Object.entries(levels).every(([name, level]) => row.levels[name] === level);
 }
 
 function check(
@@ -130,17 +152,23 @@ function check(
     throw new Error(`${place}: ${cells.join(" and ")} must ${agrees ? "differ" : "agree"}`);
 }
 
-function indexRow(entry: GalleryEntry, comparisons: readonly Comparison[]): string[] {
-  const { question, protocol, headline, source, isFailure } = entry;
-  const anchor = question
+function anchorOf({ question }: GalleryEntry): string {
+  return `#${question
     .toLowerCase()
     .replaceAll(/[^\w -]/g, "")
-    .replaceAll(" ", "-");
-  const { cells } = comparisons.find(({ isHeadline }) => isHeadline)!;
-  // Non-breaking spaces keep a value on one line in this wide table.
-  const values = cells.map((cell) => cell.replaceAll(" ", "\u00A0"));
-  const kind = source.kind + (isFailure ? ": **differs**" : "");
-  return [`[${question}](#${anchor})`, protocol, headline.label, ...values, kind];
+    .replaceAll(" ", "-")}`;
+}
+
+/** Returns a row of the opening table, which the site's style sheet turns into a card. */
+function indexRow(entry: GalleryEntry, { combinations, measure }: ExperimentSummary): string[] {
+  const { name, question, axes } = entry;
+  const answer = entry.answer(
+    (levels) => combinations.find((row) => hasLevels(row, levels))!.estimates[measure]!.mean,
+  );
+  return [
+    `[![Chart: ${axes.y}](gallery-${name}-small.svg)](${anchorOf(entry)})`,
+    `**[${question}](${anchorOf(entry)})**<br>${answer}`,
+  ];
 }
 
 function tableOf(
@@ -155,31 +183,33 @@ function tableOf(
   );
 }
 
-function sectionOf(entry: GalleryEntry, summary: ExperimentSummary, table: string): string {
-  const { source, headline, tolerance = TOLERANCE } = entry;
-  const factors = summary.factors.map(({ name }) => name).join(" and ");
-  const limit = entry.isFailure
-    ? ""
-    : `\nTolerance: ${percent(tolerance)}, or twice our margin of error.`;
-  const command = source.commandAt
-    ? `\nIn a clone, get one row with \`${source.commandAt(headline.levels)}\`.`
-    : "";
+function sectionOf(entry: GalleryEntry): string {
+  const { name, question, axes, explanation } = entry;
   return [
-    `### ${entry.question}`,
-    unindent(entry.answer),
+    `### ${question}`,
     `\`\`\`sh\n${commandOf(entry)}\n\`\`\``,
-    `![${entry.quantity ?? capitalize(describeMeasure(summary.measure, summary))}, by ${factors}](gallery-${entry.name}.svg)`,
-    table,
-    `**Source: ${source.kind}.** ${unindent(source.text)}${command}${limit}`,
+    `![Chart: ${axes.y}, by ${axes.x}](gallery-${name}.svg)`,
+    explanation.replaceAll(/\n +/g, "\n"),
   ].join("\n\n");
 }
 
-/** Draws the experiment's first chart without its single runs, and with the independent values. */
-function chartOf(
-  { source, question, quantity }: GalleryEntry,
+function checkItem(entry: GalleryEntry, comparisons: readonly Comparison[]): string {
+  const { headline, source, tolerance, isFailure } = entry;
+  const { cells } = comparisons.find(({ isHeadline }) => isHeadline)!;
+  return [
+    `- [${headline.label}](${anchorOf(entry)}): **${cells.join("** against **")}**${isFailure ? ", so the prediction is wrong" : ""}.`,
+    source.text.replaceAll(/\n +/g, "\n  "),
+    ...(tolerance === undefined ? [] : [`The limit is ${percent(tolerance)}.`]),
+    ...(source.commandAt ? [`\`${source.commandAt(headline.levels)}\``] : []),
+  ].join("\n  ");
+}
+
+/** Returns the experiment's first chart without its single runs, and with the independent values. */
+function figureOf(
+  { source, question, axes }: GalleryEntry,
   summary: ExperimentSummary,
   comparisons: readonly Comparison[],
-): string {
+): Figure {
   const { measure } = summary;
   const combinations = summary.combinations.map((row) => {
     const comparison = comparisons.find((each) => each.row === row);
@@ -200,19 +230,13 @@ function chartOf(
     return { kind: "real", points: mark.points, legend, dodge };
   };
   const panels = figure.panels.map((panel) => ({ ...panel, marks: panel.marks.map(restyle) }));
-  const y = { ...figure.y, label: quantity ?? figure.y.label };
-  return figureFile(
-    { ...figure, title: question, y, panels, notes: [] },
-    parseHTML("<html></html>").document,
-  );
+  const x = { ...figure.x, label: axes.x };
+  const y = { ...figure.y, label: axes.y };
+  return { ...figure, title: question, x, y, panels, notes: [] };
 }
 
 function degreeChart(): string {
   const guide = readFileSync(join(ROOT, "docs/lab/streams.md"), "utf8");
   const [command] = /^npx hearsay experiment [^`]*\.csv/m.exec(guide)!;
   return chartSvg(runExperiment(command), "cost", parseHTML("<html></html>").document);
-}
-
-function unindent(text: string): string {
-  return text.replaceAll(/\n +/g, "\n");
 }

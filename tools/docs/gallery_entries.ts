@@ -6,16 +6,17 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { formatValue } from "../../lab/charts/summary.ts";
 import { estimateMean } from "../../lab/experiment/estimates.ts";
 import { ROOT } from "../entries.ts";
 import { mean, median } from "../statistics.ts";
 
 /** The value of each option that an experiment varies. */
-type Levels = Readonly<Record<string, string>>;
+export type Levels = Readonly<Record<string, string>>;
 
 interface Source {
   readonly kind: "formula" | "independent script" | "real system";
-  /** The name in the table and the legend. @default kind */
+  /** The name in the legend. @default kind */
   readonly label?: string;
   readonly text: string;
   /** Returns `undefined` for a combination in which the real system was not measured. */
@@ -27,13 +28,14 @@ export interface GalleryEntry {
   /** The name of the chart and of the CSV file. */
   readonly name: string;
   readonly question: string;
-  /** The label of the chart's vertical axis, if the measurement's name needs explaining. */
-  readonly quantity?: string;
-  readonly protocol: string;
-  readonly answer: string;
+  /** The labels of the chart's axes, which must fit its thumbnail. */
+  readonly axes: { readonly x: string; readonly y: string };
+  /** Returns the one-line answer. `at` gives the mean of the first combination with those levels. */
+  readonly answer: (at: (levels: Levels) => number) => string;
+  readonly explanation: string;
   /** The lines of the command. The entry compares the measurement that it shows first. */
   readonly options: readonly string[];
-  /** The combination that the index shows. */
+  /** The combination that the list of checks shows. */
   readonly headline: { readonly label: string; readonly levels: Levels };
   readonly source: Source;
   /** The allowed difference, as a fraction. A real system has about that of its benchmark. */
@@ -49,88 +51,113 @@ const SERF = JSON.parse(readResult("serf.json")) as {
   falseSuspicionsPerMinute: { tcpOpen: number[]; tcpBlocked: number[] };
 };
 const SERF_VERDICT_S = estimateMean(SERF.kills.map(({ verdictS }) => verdictS));
+const SERF_FALSE_SUSPICIONS = mean(SERF.falseSuspicionsPerMinute.tcpOpen);
+const REDIS = JSON.parse(readResult("redis_cluster.json")) as {
+  server: string;
+  clusters: { masters: number; timeoutMs: number; bytesPerS: number }[];
+};
+const BENCHMARKS = JSON.parse(readResult("benchmarks.json")) as Record<
+  string,
+  { rows: { label: string; ours: string }[] }
+>;
 
 export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
   Spreading: [
     {
       name: "rounds",
       question: "How fast does gossip spread?",
-      protocol: "anti-entropy",
-      answer: `Ten times as many robots need only a constant number of extra rounds. Sending the word to a random peer (*push*) takes
+      axes: { x: "robots", y: "rounds until all know" },
+      answer: (at) =>
+        `A word reaches 100 robots in ${whole(at({ robots: "100", exchange: "push-pull" }))} rounds, and 10,000 in only ${whole(at({ robots: "10000", exchange: "push-pull" }))}.`,
+      explanation: `In each round, every robot contacts one random peer. Ten times as many robots need only a few extra rounds.
+        Sending the word to a random peer (*push*) takes
         about twice as long as also asking for it (*push-pull*), because the last robots must wait to be contacted.`,
       options: [
         "--robots 100,1000,10000 --exchange push,pull,push-pull",
         "--synchronous --seeds 30",
       ],
       headline: {
-        label: "push-pull rounds, 10,000 robots",
+        label: "Rounds of push-pull among 10,000 robots",
         levels: { robots: "10000", exchange: "push-pull" },
       },
       source: script(
         "spread runs=300",
-        `In each round, every robot contacts one random peer. The command's own \`theory\` column is a
-        second check, from a [recurrence](../../lab/experiment/theory.ts) for the expected number of informed robots.`,
+        "The script lets every robot contact one random peer per round.",
       ),
     },
     {
       name: "loss",
       question: "How much does loss slow it down?",
-      protocol: "anti-entropy",
-      answer: `Anti-entropy never stops trying, so loss costs time, but every robot gets the word. Push suffers most, because it needs three
+      axes: { x: "fraction of messages lost", y: "rounds until all know" },
+      answer: (at) =>
+        `If half of all messages are lost, 1,000 robots need ${whole(at({ loss: "0.5", exchange: "push-pull" }))} rounds instead of ${whole(at({ loss: "0", exchange: "push-pull" }))}.`,
+      explanation: `The default protocol, *anti-entropy*, never stops trying, so loss costs time, but every robot gets the word. Push suffers most, because it needs three
         messages to arrive (summary, request, update), and pull only two. Textbook push sends the word in one message, so loss slows it less.`,
       options: [
         "--loss 0,0.25,0.5 --exchange push,pull,push-pull",
         "--robots 1000 --synchronous --seeds 30",
       ],
-      headline: { label: "rounds at 50% loss", levels: { loss: "0.5", exchange: "push-pull" } },
+      headline: {
+        label: "Rounds of push-pull at 50% loss",
+        levels: { loss: "0.5", exchange: "push-pull" },
+      },
       source: script(
         "spread runs=300 robots=1000",
-        "At a loss rate p, a pull succeeds with probability (1−p)², and a push with (1−p)³.",
+        "In the script, at a loss rate p, a pull succeeds with probability (1−p)², and a push with (1−p)³.",
       ),
     },
     {
       name: "topology",
       question: "Does the topology matter?",
-      protocol: "anti-entropy",
-      answer: `A word moves at most one hop per round, so long paths dominate. Four times as many robots need four times the rounds on a
+      axes: { x: "robots", y: "rounds until all know" },
+      answer: (at) =>
+        `Yes: 1,024 robots need ${whole(at({ robots: "1024", topology: "ring" }))} rounds on a ring, and ${whole(at({ robots: "1024", topology: "complete" }))} if all are connected.`,
+      explanation: `A word moves at most one hop per round, so long paths dominate. Four times as many robots need four times the rounds on a
         ring, twice the rounds on a grid, and fewer than two extra rounds if any robot can contact any other.`,
       options: ["--robots 64,256,1024 --topology ring,grid,complete", "--synchronous --seeds 20"],
       headline: {
-        label: "rounds on a ring of 1,024",
+        label: "Rounds on a ring of 1,024",
         levels: { robots: "1024", topology: "ring" },
       },
-      source: script("spread runs=100", "It runs push-pull from a random robot."),
+      source: script("spread runs=100", "The script runs push-pull from a random robot."),
     },
     {
       name: "rumor",
       question: "How many robots does a rumor miss?",
-      protocol: "rumor",
-      answer: `A robot stops pushing a rumor after k peers in a row already knew it, so gossip ends by itself and misses a fraction of the
+      axes: { x: "useless pushes before stopping (k)", y: "fraction of robots missed" },
+      answer: (at) =>
+        `It misses ${roundedPercent(at({ k: "1" }))} if robots stop at the first peer that already knew it.`,
+      explanation: `A robot stops pushing a rumor after k peers in a row already knew it, so gossip ends by itself and misses a fraction of the
         robots: the *residue*. Increasing k by one divides the residue by about three or more, but even with k = 5, most runs miss a robot.
         The command therefore warns that they died out.`,
       options: [
         "--protocol rumor:k=1,2,3,4,5 --robots 1000",
         "--synchronous --seeds 100 --measure residue",
       ],
-      headline: { label: "fraction missed with k = 2", levels: { k: "2" } },
+      headline: { label: "Residue of a rumor with k = 2", levels: { k: "2" } },
       source: script(
         "rumor runs=500 robots=1000",
-        `It applies that rule round by round. The command's own \`theory\` column is a second
-        check: if n robots send m random pushes each, all of them miss a given robot with probability (1 − 1/n)ⁿᵐ ≈ exp(−m).`,
+        "The script applies the rule for stopping round by round.",
       ),
     },
     {
       name: "forward",
       question: "Is forwarding once enough?",
-      protocol: "[your own file](../examples/forward.mjs)",
-      answer: `No: if each robot forwards a new word once, to a few random peers, some robots never hear it. Only the copies that arrive
+      axes: { x: "fraction of messages lost", y: "fraction of robots missed" },
+      answer: (at) =>
+        `No: if each robot tells three others, ${roundedPercent(at({ loss: "0", fanout: "3" }))} never hear the word.`,
+      explanation: `In [this protocol file](../examples/forward.mjs), each robot forwards a new word once, to a few random peers: its *fanout*.
+        Some robots never hear it. Only the copies that arrive
         count, so a higher fanout makes up for loss.`,
       options: [
         "--loss 0,0.1,0.2,0.3,0.4 --fanout 2,3,4",
         "--protocol docs/examples/forward.mjs --robots 1000",
         "--copies 10 --measure residue",
       ],
-      headline: { label: "fraction missed with fanout 3", levels: { loss: "0", fanout: "3" } },
+      headline: {
+        label: "Residue of forwarding to three peers",
+        levels: { loss: "0", fanout: "3" },
+      },
       source: {
         kind: "formula",
         text: `With fanout f, loss p and residue s, a robot receives a Poisson number of copies with the mean f(1−p)(1−s).
@@ -146,23 +173,21 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
     {
       name: "real",
       question: "Do real robots match simulated ones?",
-      protocol: "anti-entropy",
-      answer: `Yes, as long as the machine keeps up, because both run the same protocol code. Add \`--real --real-seeds 1\` to repeat the
+      axes: { x: "fraction of messages lost", y: "rounds until all know" },
+      answer: (at) =>
+        `Yes: at 30% loss, 1,000 real robots need ${formatValue(realRounds({ loss: "0.3", fanout: "1" }))} rounds, and simulated ones ${formatValue(at({ loss: "0.3", fanout: "1" }))}.`,
+      explanation: `Both run the same protocol code, so they agree as long as the machine keeps up. Add \`--real --real-seeds 1\` to repeat the
         comparison on your machine, which takes a few minutes.`,
       options: [
         "--loss 0,0.3,0.6 --fanout 1,3 --robots 1000 --words 79",
         "--robots-per-process 500 --gossip-interval 500ms",
       ],
-      headline: { label: "rounds at 30% loss", levels: { loss: "0.3", fanout: "1" } },
+      headline: { label: "Rounds at 30% loss", levels: { loss: "0.3", fanout: "1" } },
       source: {
         kind: "real system",
         label: "real robots",
-        text: `The [recorded means](benchmarks.md#real-and-simulated-rounds) of 1,000 robots in two processes, which gossiped
-          over Redis. This checks the simulated clock and network.`,
-        valueAt({ loss, fanout }) {
-          const cell = `| 1,000 grouped robots, loss ${loss}, fanout ${fanout} |`;
-          return Number.parseFloat(readResult("benchmarks.md").split(cell)[1]!);
-        },
+        text: "These are the [recorded means](benchmarks.md#real-and-simulated-rounds) of 1,000 robots that gossiped over Redis.",
+        valueAt: realRounds,
       },
       tolerance: 0.2,
     },
@@ -171,89 +196,92 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
     {
       name: "push-sum",
       question: "How fast can robots compute an average?",
-      protocol: "push-sum",
-      answer: `Each robot holds a sum and a weight, and sends half of both to a random peer in every round. Their ratios agree to one part in a
+      axes: { x: "robots", y: "rounds until all agree" },
+      answer: (at) =>
+        `It takes 1,000 robots ${whole(at({ robots: "1000" }))} rounds to agree to six digits.`,
+      explanation: `In *push-sum*, each robot holds a sum and a weight, and sends half of both to a random peer in every round. Their ratios agree to one part in a
         million within about 50 rounds, and the number of robots hardly matters.`,
       options: [
         "--protocol push-sum --robots 30,100,300,1000",
         "--synchronous --seeds 30 --measure rounds",
       ],
-      headline: { label: "rounds for 1,000 robots", levels: { robots: "1000" } },
-      source: script(
-        "push-sum-rounds runs=200",
-        "It averages the numbers from 1 to n by the same rule.",
-      ),
+      headline: { label: "Rounds of push-sum among 1,000 robots", levels: { robots: "1000" } },
+      source: script("push-sum-rounds runs=200", "The script averages the numbers from 1 to n."),
     },
     {
       name: "error",
-      quantity: "Relative error of the average",
       question: "Is the average still right under loss?",
-      protocol: "push-sum",
-      answer: `No: a lost message takes part of the total with it, so the robots agree on a wrong value, and cannot tell. The
+      axes: { x: "fraction of messages lost", y: "relative error of the average" },
+      answer: (at) =>
+        `No: at 20% loss, 100 robots agree on a value that is off by ${roundedPercent(at({ loss: "0.2" }), 1)}.`,
+      explanation: `A lost message takes part of the total with it, so the robots agree on a wrong value, and cannot tell. The
         [averaging tutorial](../lab/averaging_tutorial.md) repairs that.`,
       options: [
         "--protocol push-sum --loss 0.05,0.1,0.2,0.4",
         "--robots 100 --synchronous --seeds 200 --measure error",
       ],
-      headline: { label: "relative error at 20% loss", levels: { loss: "0.2" } },
+      headline: { label: "Error of push-sum at 20% loss", levels: { loss: "0.2" } },
       source: script(
         "push-sum-error runs=2000 robots=100",
-        "It drops halves at random, and returns the final error relative to the true mean.",
+        "The script drops halves at random, and returns the final error relative to the true mean.",
       ),
     },
   ],
   "Peer sampling": [
     {
       name: "views",
-      quantity: "Standard deviation of the in-degree",
       question: "Are all peers known equally often?",
-      protocol: "cyclon",
-      answer: `Each robot knows a few peers, its *view*, and keeps swapping entries with them. The number of views that contain a robot is its
+      axes: { x: "peers that each robot knows", y: "standard deviation of the in-degree" },
+      answer: (at) =>
+        `Nearly: if each robot knows 20 others, it is known by 20, give or take ${at({ size: "20" }).toFixed(1)}.`,
+      explanation: `In Cyclon, each robot knows a few peers, its *view*, and keeps swapping entries with them. The number of views that contain a robot is its
         *in-degree*. With random views, its standard deviation is about the square root of their size. Cyclon does better with these small
         views, but its advantage shrinks as they grow, and is gone with views of 30 among 100 robots.`,
       options: [
         "--protocol cyclon:size=10,15,20:rounds=100 --robots 300",
         "--gossip-interval 10s --seeds 5 --measure in_degree_sd",
       ],
-      headline: { label: "standard deviation of the in-degree", levels: { size: "20" } },
+      headline: { label: "Deviation of the in-degree with views of 20", levels: { size: "20" } },
       source: script(
         "cyclon-deviation runs=10 robots=300 rounds=100",
-        `It completes one exchange before it starts the next, which the long interval
+        `The script completes one exchange before it starts the next, which the long interval
         approximates. At the default of 100 ms, exchanges overlap, and our deviation is higher than the script's.`,
       ),
     },
     {
       name: "forget",
-      quantity: "Dead entries in all views",
       question: "How soon are dead peers forgotten?",
-      protocol: "cyclon",
-      answer: `Half of the robots crash, so half of the 20 entries in each view are dead. A robot tries only its oldest entry in each round,
+      axes: { x: "rounds since the crash", y: "dead entries in all views" },
+      answer: (at) =>
+        `After half of the robots crash, ${roundedPercent(1 - at({ protocol_rounds: "30" }) / at({ protocol_rounds: "1" }))} of the entries for them are gone within 30 rounds.`,
+      explanation: `Half of the robots crash, so half of the 20 entries in each view are dead. A robot tries only its oldest entry in each round,
         so the cleanup takes almost twice as many rounds as a view has entries.`,
       options: [
         "--protocol cyclon:rounds=1,10,20,30,40 --robots 300",
         "--crash 0.5 --gossip-interval 10s --measure dead_links",
       ],
-      headline: { label: "dead entries after 20 rounds", levels: { protocol_rounds: "20" } },
+      headline: { label: "Dead entries after 20 rounds", levels: { protocol_rounds: "20" } },
       source: script(
         "cyclon-dead-links runs=50 robots=300 crash=0.5",
-        "It counts the dead entries in all survivors' views.",
+        "The script counts the dead entries in all survivors' views.",
       ),
     },
   ],
   "Failure detection": [
     {
       name: "probes",
-      quantity: "Fraction of probes missed",
       question: "Do indirect probes prevent false suspicions?",
-      protocol: "swim",
-      answer: `If a ping goes unanswered, SWIM asks a few *helpers* to try before it suspects the peer. That prevents most false suspicions at low
+      axes: { x: "helpers", y: "fraction of probes that fail" },
+      answer: (at) =>
+        `Mostly: at 10% loss, three helpers cut the failed probes from ${roundedPercent(at({ helpers: "0", loss: "0.1" }))} to ${roundedPercent(at({ helpers: "3", loss: "0.1" }), 1)}.`,
+      explanation: `If a ping goes unanswered, the failure detector SWIM asks a few *helpers* to try before it suspects the peer. That prevents most false suspicions at low
         loss, but fewer at high loss, because a helper's attempt needs four messages. No robot crashes here, and the command warns that it has no detection times.`,
       options: [
         "--protocol swim:helpers=0,1,3 --loss 0.1,0.2",
         "--robots 32 --measure missed_probes",
       ],
       headline: {
-        label: "probes missed: 10% loss, 3 helpers",
+        label: "Failed probes with three helpers at 10% loss",
         levels: { helpers: "3", loss: "0.1" },
       },
       source: {
@@ -267,56 +295,89 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
     },
     {
       name: "serf",
-      quantity: "Seconds until all declare the crash",
       question: "How fast does Serf detect a crash?",
-      protocol: "swim",
-      answer: `One of 32 robots crashes, and we measure the seconds until all others have declared it dead. About two seconds pass before a probe
+      axes: { x: "suspicionMult", y: "seconds until all know of the crash" },
+      answer: (at) =>
+        `Among 32 nodes, all know of it after about ${whole(at({ suspicionMult: "4" }))} seconds.`,
+      explanation: `Serf is a membership tool that uses SWIM. One of 32 robots crashes, and we measure the seconds until all others have declared it dead. About two seconds pass before a probe
         fails, and most of the rest is a configured timeout of \`suspicionMult\` × log₁₀ 32 seconds, in which the suspect can refute the suspicion.`,
       options: [
         "--protocol swim:suspicionMult=2,3,4:rounds=3000 --robots 32",
         "--crash 0.03125 --crash-at 1s..2s --gossip-interval 50ms --seeds 300",
         "--measure verdict_s",
       ],
-      headline: { label: "seconds for 32 nodes", levels: { suspicionMult: "4" } },
+      headline: { label: "Seconds until Serf detects a crash", levels: { suspicionMult: "4" } },
       source: {
         kind: "real system",
         label: "Serf",
-        text: `The mean of ${SERF.kills.length} recorded kills among ${SERF.agents} Serf agents, which use the default of 4.
-          Its own margin of error is ${SERF_VERDICT_S.margin!.toFixed(2)} s. [Predicting Serf](serf.md) has the details.`,
+        text: `This is the mean of ${SERF.kills.length} [recorded crashes](predictions.md#serf), with a margin of error of ${SERF_VERDICT_S.margin!.toFixed(2)} s.`,
         valueAt: ({ suspicionMult }) => (suspicionMult === "4" ? SERF_VERDICT_S.mean : undefined),
       },
       tolerance: 0.07,
     },
     {
       name: "serf-loss",
-      quantity: "False suspicions per minute",
       question: "Where does the Serf prediction fail?",
-      protocol: "swim",
-      answer: `If UDP packets are lost, the model predicts many false suspicions, but Serf has almost none, because it repeats the ping over TCP. With TCP
-        blocked too, Serf has ${Math.round(mean(SERF.falseSuspicionsPerMinute.tcpBlocked))} per minute at 20% loss, so the model describes a network on which that fallback does not work.`,
+      axes: { x: "fraction of UDP packets lost", y: "false suspicions per minute" },
+      answer: (at) =>
+        `At 20% loss, the model has ${whole(at({ loss: "0.2" }))} false suspicions per minute, and Serf only ${SERF_FALSE_SUSPICIONS.toFixed(1)}.`,
+      explanation: `If UDP packets are lost, the model predicts many false suspicions, but Serf has almost none, because it repeats the ping over TCP. With TCP
+        blocked too, Serf has ${Math.round(mean(SERF.falseSuspicionsPerMinute.tcpBlocked))} per minute at 20% loss, so the model describes a network on which that fallback does not work.
+        The command simulates one minute, and warns that no robot crashes.`,
       options: [
         "--protocol swim:rounds=1200 --loss 0,0.1,0.2",
         "--robots 32 --gossip-interval 50ms --seeds 20",
         "--measure false_suspicions",
       ],
-      headline: { label: "false suspicions per minute, 20% loss", levels: { loss: "0.2" } },
+      headline: { label: "Serf's false suspicions per minute", levels: { loss: "0.2" } },
       source: {
         kind: "real system",
         label: "Serf",
-        text: `The [recorded](serf.md#where-the-prediction-fails) false suspicions per minute of ${SERF.agents} Serf agents that lose only UDP packets. Our 1,200 rounds
-          also last one minute. No robot crashes, so the command warns that it has no detection times.`,
-        valueAt: ({ loss }) =>
-          Number(loss) === SERF.loss ? mean(SERF.falseSuspicionsPerMinute.tcpOpen) : undefined,
+        text: `[These ${SERF.agents} agents](predictions.md#where-the-serf-prediction-fails) lost only UDP packets.`,
+        valueAt: ({ loss }) => (Number(loss) === SERF.loss ? SERF_FALSE_SUSPICIONS : undefined),
       },
       isFailure: true,
+    },
+    {
+      name: "redis-cluster",
+      question: "What does Redis Cluster's gossip cost?",
+      axes: { x: "masters", y: "kB/s that each master sends" },
+      answer: (at) =>
+        `Each of 50 masters sends ${whole(at({ robots: "50", timeoutMs: "15000" }))} kB/s, or ${whole(at({ robots: "50", timeoutMs: "5000" }))} kB/s with a node timeout of 5 s instead of 15 s.`,
+      explanation: `A node pings each peer of which it has no news for half of \`cluster-node-timeout\`. A shorter timeout detects a crash sooner, but
+        needs more pings, and each ping grows with the cluster. The command runs [a model](../examples/redis_cluster.ts) of healthy clusters, so it warns that no node crashes.
+        [A guide](../lab/redis_cluster.md) adds the time to detect a crash, and goes up to 500 nodes.`,
+      options: [
+        "--robots 6,20,50,100 --latency 0.1ms",
+        "--protocol docs/examples/redis_cluster.ts:timeoutMs=5000,15000",
+        "--seeds 5 --measure kb_per_s",
+      ],
+      headline: {
+        label: "Traffic in kB/s among 50 masters at 15 s",
+        levels: { robots: "50", timeoutMs: "15000" },
+      },
+      source: {
+        kind: "real system",
+        label: REDIS.server,
+        text: "[Real clusters](predictions.md#redis-cluster) of 6, 20 and 50 masters were measured at both timeouts.",
+        valueAt({ robots, timeoutMs }) {
+          const cluster = REDIS.clusters.find(
+            (each) => each.masters === Number(robots) && each.timeoutMs === Number(timeoutMs),
+          );
+          return cluster && cluster.bytesPerS / 1000;
+        },
+      },
+      tolerance: 0.12,
     },
   ],
   Broadcast: [
     {
       name: "tree",
       question: "How much does a tree save over flooding?",
-      protocol: "flood, plumtree",
-      answer: `Flooding sends every word over every link, so its duplicates grow with the number of neighbors. Plumtree floods only the first
+      axes: { x: "neighbors", y: "duplicates per delivery" },
+      answer: (at) =>
+        `With eight neighbors, a robot gets ${at({ protocol: "plumtree", degree: "8" }).toFixed(1)} duplicates of a word instead of ${at({ protocol: "flood", degree: "8" }).toFixed(1)}.`,
+      explanation: `Flooding sends every word over every link, so its duplicates grow with the number of neighbors. Plumtree floods only the first
         word, and sends the others along the tree that it took, which has no duplicates while there is one publisher and nothing fails.
         That tree consists of the fastest paths, so Plumtree has the same latency as flooding.
         It still announces each word on the other links, so it saves no messages, and saves many bytes only on long words: add \`--chunk-bytes 1000\`.`,
@@ -326,7 +387,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
         "--measure duplicates_per_delivery",
       ],
       headline: {
-        label: "Plumtree's duplicates, 8 neighbors",
+        label: "Plumtree's duplicates with eight neighbors",
         levels: { protocol: "plumtree", degree: "8" },
       },
       source: {
@@ -340,8 +401,10 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
     {
       name: "gossipsub",
       question: "How many duplicates does gossipsub send?",
-      protocol: "gossipsub",
-      answer: `A node forwards each message to its *mesh*, which has between \`Dlo\` and \`Dhi\` peers and aims for \`D\`. The default of 6 yields
+      axes: { x: "size of the mesh", y: "duplicates per delivery" },
+      answer: (at) =>
+        `With the defaults, each of 40 nodes gets about ${whole(at({ protocol: "gossipsub:D=6" }))} extra copies of a message.`,
+      explanation: `In gossipsub, the broadcast protocol of libp2p, a node forwards each message to its *mesh*, which has between \`Dlo\` and \`Dhi\` peers and aims for \`D\`. The default of 6 yields
         more than six duplicates per delivery, because a node also accepts the peers that choose it.`,
       options: [
         "--robots 40 --topology random-regular:degree=16",
@@ -349,22 +412,44 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
         "--latency 50ms..100ms --words 40 --publish-every 230ms --warm-up 6s",
         "--seeds 20 --measure duplicates_per_delivery",
       ],
-      headline: { label: "duplicates per delivery", levels: { protocol: "gossipsub:D=6" } },
+      headline: { label: "Duplicates of gossipsub", levels: { protocol: "gossipsub:D=6" } },
       source: {
         kind: "real system",
         label: "js-libp2p",
-        text: `The medians of recorded trials with 40 nodes of js-libp2p, slowed down so that CPU time does not count. The
-          command draws its own graphs and latencies. [Predicting gossipsub](gossipsub.md) uses those of the real nodes, and also compares delivery times.`,
+        text: "The 40 [real nodes](predictions.md#gossipsub) were slowed down, so that CPU time does not count.",
         valueAt: ({ protocol }) =>
           libp2pMedian("gossipsub.json", protocol!.split(":")[1]!, "duplicates"),
       },
       tolerance: 0.12,
     },
     {
+      name: "silent",
+      question: "Does gossipsub survive silent peers?",
+      axes: { x: "fraction of peers that are silent", y: "fraction delivered to honest peers" },
+      answer: (at) =>
+        `Yes, up to a point: the honest peers get ${roundedPercent(at({ silent: "0.6" }))} of the messages if 60% forward nothing, and ${roundedPercent(at({ silent: "0.9" }))} if 90% do so.`,
+      explanation: `In [this wrapper](../examples/silent_peers.mjs) of gossipsub, some of 100 peers publish their own messages but forward no others.
+        Honest peers also announce recent messages outside their mesh, so a message reaches almost everyone to whom an honest path leads. With 16 neighbors
+        each, such paths run out only when most peers are silent. The model has no peer scores, with which real nodes would replace silent peers.`,
+      options: [
+        "--robots 100 --topology random-regular:degree=16",
+        "--protocol docs/examples/silent_peers.mjs:silent=0,0.3,0.6,0.7,0.8,0.9",
+        "--words 20 --publish-every 200ms --cool-down 20s --seeds 30",
+        "--measure honest_delivered",
+      ],
+      headline: { label: "Deliveries with 80% silent peers", levels: { silent: "0.8" } },
+      source: script(
+        "honest-reach runs=2000 robots=100",
+        "The script knows nothing of gossipsub, and only counts the honest peers that can be reached through honest peers in a random graph.",
+      ),
+    },
+    {
       name: "gossipsub-cpu",
       question: "Where does the gossipsub prediction fail?",
-      protocol: "gossipsub",
-      answer: `The simulator counts only the time on the network, while real nodes also need CPU time for every copy of a message. On
+      axes: { x: "latency of a link", y: "median time to deliver (ms)" },
+      answer: (at) =>
+        `On 1 ms links, it predicts ${whole(at({ latency: "1ms" }))} ms, but real nodes need ${whole(libp2pMedian("gossipsub-cpu.json", "1 ms", "p50Ms"))} ms.`,
+      explanation: `The simulator counts only the time on the network, while real nodes also need CPU time for every copy of a message. On
         fast links, that dominates, and the predicted latency is far too low.`,
       options: [
         "--protocol gossipsub --latency 1ms,50ms --robots 40",
@@ -372,12 +457,11 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
         "--publish-every 230ms --warm-up 6s --seeds 20",
         "--measure p50_latency_ms",
       ],
-      headline: { label: "median latency (ms) on 1 ms links", levels: { latency: "1ms" } },
+      headline: { label: "Milliseconds to deliver on 1 ms links", levels: { latency: "1ms" } },
       source: {
         kind: "real system",
         label: "js-libp2p",
-        text: `The medians of [recorded trials](gossipsub.md#where-the-prediction-fails) at full speed. All 40 nodes share one process and wait for each
-          other, so the size of the gap depends on the machine.`,
+        text: "The 40 [real nodes](predictions.md#where-the-gossipsub-prediction-fails) ran at full speed in one process, so the gap depends on the machine.",
         valueAt: ({ latency }) =>
           libp2pMedian("gossipsub-cpu.json", latency!.replace("ms", " ms"), "p50Ms"),
       },
@@ -399,6 +483,20 @@ function script(model: string, text: string): Source {
     valueAt: (levels) => Number(execFileSync(process.execPath, argsAt(levels), { cwd: ROOT })),
     commandAt: (levels) => `node ${argsAt(levels).join(" ")}`,
   };
+}
+
+function realRounds({ loss, fanout }: Levels): number {
+  const { rows } = BENCHMARKS["agreement:groups"]!;
+  const row = rows.find(({ label }) => label.endsWith(`loss ${loss}, fanout ${fanout}`))!;
+  return Number.parseFloat(row.ours);
+}
+
+function whole(value: number): string {
+  return value.toFixed(0);
+}
+
+function roundedPercent(fraction: number, decimals = 0): string {
+  return `${(100 * fraction).toFixed(decimals)}%`;
 }
 
 function libp2pMedian(file: string, label: string, key: "duplicates" | "p50Ms"): number {
