@@ -1,7 +1,7 @@
 /**
- * `npm run docs:choices`: measures different configurations of the broadcast and replicated log
- * programs, and regenerates the tables and chart in docs/workbench/glomers.md. It runs in virtual
- * time, so the results are deterministic.
+ * `npm run docs:choices`: measures different configurations of the broadcast programs, and
+ * regenerates the table and chart in docs/workbench/glomers.md. It runs in virtual time, so the
+ * results are deterministic.
  *
  * @module
  */
@@ -10,14 +10,12 @@ import {
   type BroadcastResult,
   measureBroadcast,
   BROADCAST_CONFIGS,
-  LOG_CONFIGS,
-  measureLog,
   withChoices,
 } from "./choices_page.ts";
 import { pageCommand, type PageDirectory } from "./page_command.ts";
 
 const ABOUT =
-  "Compare configurations of the broadcast and replicated log programs, and update docs/workbench/glomers.md.";
+  "Compare configurations of the broadcast programs, and update docs/workbench/glomers.md.";
 
 await pageCommand("docs:choices", ABOUT, measure, "docs");
 
@@ -28,11 +26,6 @@ async function measure(quick: boolean, directory: PageDirectory | undefined): Pr
     process.stderr.write(`${choice.label}\n`);
     broadcasts.push(await measureBroadcast(choice));
   }
-  const logs: string[][] = [];
-  for (const choice of LOG_CONFIGS.slice(0, choices)) {
-    process.stderr.write(`${choice.program} ${choice.args.join(" ")}, ${choice.periodMs} ms\n`);
-    logs.push(await measureLog(choice));
-  }
   directory?.write("images/glomers.svg", choicesChart(broadcasts));
-  directory?.update("workbench/glomers.md", (page) => withChoices(page, broadcasts, logs));
+  directory?.update("workbench/glomers.md", (page) => withChoices(page, broadcasts));
 }

@@ -1,6 +1,6 @@
 /**
- * Measures different configurations of the broadcast and replicated log programs, and formats the
- * tables in docs/workbench/glomers.md.
+ * Measures different configurations of the broadcast programs, and formats the table in
+ * docs/workbench/glomers.md.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import { PROGRAMS } from "../../apps/glomers/programs.ts";
 import { markdownTable, replaceGeneratedSection } from "./markdown_parts.ts";
 import { median } from "../statistics.ts";
 
-/** Each configuration is run with these seeds. The tables report the median result. */
+/** Each configuration is run with these seeds. The table reports the median result. */
 const SEEDS = ["1", "2", "3", "4", "5"];
 
 const NO_FAULTS = { nemesis: [], loss: 0, duplicate: 0 } as const;
@@ -56,21 +56,6 @@ export const BROADCAST_CONFIGS: readonly BroadcastConfig[] = [
   hub(1600),
   hub(1700, "--slack 20ms"),
   hub(1750),
-];
-
-export interface LogConfig {
-  readonly program: string;
-  readonly args: readonly string[];
-  readonly periodMs: number;
-}
-
-const logs = (program: string, args: readonly string[], ...periods: number[]): LogConfig[] =>
-  periods.map((periodMs) => ({ program, args, periodMs }));
-
-export const LOG_CONFIGS: readonly LogConfig[] = [
-  ...logs("kafka-lanes", ["--ack", "local"], 0, 10, 50, 100),
-  ...logs("kafka-lanes", ["--ack", "all"], 0, 10, 20, 50, 100),
-  ...logs("kafka-lin-kv", [], 0, 10, 50),
 ];
 
 /** Time that a broadcast value takes to reach all nodes. */
@@ -114,32 +99,6 @@ export function broadcastCells({ choice, messages, maelstrom, exact }: Broadcast
   return [choice.label, formatMetric(messages), ...times.map(formatLatency)];
 }
 
-export async function measureLog({ program, args, periodMs }: LogConfig): Promise<string[]> {
-  const row = args.includes("all") ? "5c-all" : "5c";
-  const outcomes = await runAllSeeds(program, {
-    ...planOf(row, "exact"),
-    args: [...args, "--batch-interval", `${periodMs}ms`],
-  });
-  const messages = outcomes.map((each) => seedResult(each, undefined).figures.msgsPerOp);
-  const quantile = (f: string, point: "0.5" | "0.99"): string =>
-    formatLatency(medianIfComplete(outcomes.map((each) => okQuantile(each, f, point))));
-  return [
-    `\`${[program, ...args].join(" ")}\``,
-    String(periodMs),
-    formatMetric(medianIfComplete(messages)),
-    `${quantile("send", "0.5")} / ${quantile("send", "0.99")}`,
-    `${quantile("poll", "0.5")} / ${quantile("poll", "0.99")}`,
-  ];
-}
-
-function okQuantile(
-  { latencies: all }: TestOutcome,
-  f: string,
-  point: "0.5" | "0.99",
-): number | undefined {
-  return all.find((each) => each.f === f && each.type === "ok")?.quantilesMs[point];
-}
-
 function planOf(id: string, delivery: DeliveryMode): TestPlan {
   const [row] = rowsNamed([id]);
   return { ...planForChallenge(row!, "1", { ...NO_FAULTS, delivery }), expectations: [] };
@@ -175,25 +134,9 @@ const BROADCAST_HEAD = [
   "exact delivery: median, ms",
   "max, ms",
 ];
-const LOG_HEAD = [
-  "program",
-  "period, ms",
-  "messages per operation",
-  "send, median / p99 ms",
-  "poll, median / p99 ms",
-];
 
-/** Returns `page` with its generated tables replaced. */
-export function withChoices(
-  page: string,
-  broadcasts: readonly BroadcastResult[],
-  logLines: readonly string[][],
-): string {
+/** Returns `page` with its generated table replaced. */
+export function withChoices(page: string, broadcasts: readonly BroadcastResult[]): string {
   const table = markdownTable(BROADCAST_HEAD, broadcasts.map(broadcastCells));
-  const changed = replaceGeneratedSection(page, "npm run docs:choices, broadcast", table);
-  return replaceGeneratedSection(
-    changed,
-    "npm run docs:choices, logs",
-    markdownTable(LOG_HEAD, logLines),
-  );
+  return replaceGeneratedSection(page, "npm run docs:choices, broadcast", table);
 }

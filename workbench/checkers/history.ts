@@ -87,7 +87,7 @@ export type Verdict = true | false | "unknown";
 
 /**
  * `compat` performs the same checks as Maelstrom. `strict` also detects errors that Maelstrom
- * misses (see docs/workbench/maelstrom.md).
+ * misses (see docs/workbench/workloads.md).
  */
 export type CheckMode = "compat" | "strict";
 

@@ -1,6 +1,6 @@
 /**
  * `hearsay/testing`: records and checks histories, and tests nodes under faults, from any test
- * runner. See docs/workbench/testing.md.
+ * runner. See docs/workbench/check.md.
  *
  * @example
  * ```ts

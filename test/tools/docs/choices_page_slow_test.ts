@@ -1,4 +1,4 @@
-/** Tests that the measurement tables in docs/workbench/glomers.md are up to date. */
+/** Tests that the measurement table in docs/workbench/glomers.md is up to date. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
@@ -7,8 +7,6 @@ import {
   broadcastCells,
   BROADCAST_CONFIGS,
   measureBroadcast,
-  LOG_CONFIGS,
-  measureLog,
 } from "../../../tools/docs/choices_page.ts";
 import { LONG } from "../../support/runs.ts";
 
@@ -30,13 +28,6 @@ it.each(FAST_CONFIGS)(
   },
 );
 
-it("the documented results for the '--ack all' option match a new measurement", LONG, async () => {
-  const choice = LOG_CONFIGS.find(({ args, periodMs }) => args.includes("all") && periodMs === 20);
-  expect(PAGE).toContain(`\n| ${(await measureLog(choice!)).join(" | ")} |\n`);
-});
-
 it("every configuration has a table row", () => {
   for (const { label } of BROADCAST_CONFIGS) expect(PAGE).toContain(`\n| ${label} | `);
-  for (const { program, args, periodMs } of LOG_CONFIGS)
-    expect(PAGE).toContain(`\n| \`${[program, ...args].join(" ")}\` | ${periodMs} | `);
 });

@@ -1,10 +1,9 @@
-/** Runs the PostgreSQL example of docs/workbench/testing.md against a real server. */
+/** Runs docs/examples/postgres.test.mjs against a real server. */
 import { readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { ROOT } from "../../../tools/entries.ts";
 import { ConsumerProject } from "../../support/consumer_project.ts";
-import { blocksOf } from "../../support/markdown.ts";
 import { REQUIRES_POSTGRES, startPostgres } from "../../support/postgres.ts";
 
 test("the guide identifies PostgreSQL's isolation levels", REQUIRES_POSTGRES, async () => {
@@ -13,9 +12,8 @@ test("the guide identifies PostgreSQL's isolation levels", REQUIRES_POSTGRES, as
   onTestFinished(() => project.remove());
   symlinkSync(ROOT, join(project.directory, "node_modules/hearsay"));
   symlinkSync(join(ROOT, "node_modules/vitest"), join(project.directory, "node_modules/vitest"));
-  const guide = readFileSync(join(ROOT, "docs/workbench/testing.md"), "utf8");
-  const example = blocksOf(guide, ["ts"]).find((code) => code.startsWith("// postgres.test.ts"));
-  project.write("postgres.test.ts", example!);
+  const name = "postgres.test.mjs";
+  project.write(name, readFileSync(join(ROOT, "docs/examples", name), "utf8"));
   const vitest = ["node", "node_modules/vitest/vitest.mjs", "run"];
   const { code, stdout, stderr } = await project.run(
     "env",

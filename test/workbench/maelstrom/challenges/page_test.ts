@@ -16,13 +16,12 @@ function lineOf({
   title,
   program,
   args = [],
-  flags,
   target,
   survives = ALL_FAULT_KINDS,
 }: Challenge): string {
   const all = survives.length === ALL_FAULT_KINDS.length ? "all" : survives.join(", ");
   const goal = target === undefined ? "" : `\`${target}\``;
-  return `| ${id} | ${title} | \`${[program, ...args].join(" ")}\` | \`${flags}\` | ${goal} | ${all} |`;
+  return `| ${id} | ${title} | \`${[program, ...args].join(" ")}\` | ${goal} | ${all} |`;
 }
 
 it("docs/workbench/glomers.md lists exactly the defined challenges, in order", () => {
