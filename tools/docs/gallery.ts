@@ -230,7 +230,9 @@ function figureOf(
     return { kind: "real", points: mark.points, legend, dodge };
   };
   const panels = figure.panels.map((panel) => ({ ...panel, marks: panel.marks.map(restyle) }));
-  const x = { ...figure.x, label: axes.x };
+  // The legend has each protocol's full name, so its tick needs only the first parameter.
+  const ticks = figure.x.ticks.map(([value, text]) => [value, text.split(":")[1] ?? text] as const);
+  const x = { ...figure.x, label: axes.x, ticks };
   const y = { ...figure.y, label: axes.y };
   return { ...figure, title: question, x, y, panels, notes: [] };
 }

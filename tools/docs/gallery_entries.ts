@@ -231,7 +231,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
     {
       name: "views",
       question: "Are all peers known equally often?",
-      axes: { x: "peers that each robot knows", y: "standard deviation of the in-degree" },
+      axes: { x: "peers that each robot knows", y: "deviation of the in-degree" },
       answer: (at) =>
         `Nearly: if each robot knows 20 others, it is known by 20, give or take ${at({ size: "20" }).toFixed(1)}.`,
       explanation: `In Cyclon, each robot knows a few peers, its *view*, and keeps swapping entries with them. The number of views that contain a robot is its

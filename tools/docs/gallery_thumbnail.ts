@@ -46,7 +46,10 @@ function shapeOf({ x, y }: Figure, { kind, points }: FigureMark): string | undef
   });
   const path = `M${places.join("L")}`;
   if (kind === "connector") return `<path d="${path}" fill="none" stroke-width="2.5"/>`;
-  if (kind === "real") return `<path d="${path}m-5-5h10v10h-10z" fill="none" stroke-width="1.3"/>`;
+  if (kind === "real") {
+    const squares = places.map((place) => `M${place}m-5-5h10v10h-10z`).join("");
+    return `<path d="${squares}" fill="none" stroke-width="1.3"/>`;
+  }
   if (kind !== "simulated") return undefined;
   // No line connects the categories, so each gets a bar.
   return x.type === "categorical"
