@@ -10,6 +10,7 @@ import { TimerQueue } from "../../../../workbench/clock/timer_queue.ts";
 import { NS_PER_MS, sleep } from "../../../../workbench/clock/clock.ts";
 import { WallClock } from "../../../../workbench/maelstrom/clock/wall_clock.ts";
 import { eventually } from "../../../support/eventually.ts";
+import { LONG } from "../../../support/runs.ts";
 
 let clock: WallClock;
 
@@ -53,13 +54,14 @@ describe("WallClock", () => {
     expect(done).toEqual([0, 1, 2, 3, 4, 5]);
   });
 
-  it("never fires timers early, and the median timer fires less than 1 ms late", async () => {
+  it("never fires timers early", async () => {
+    expect((await measureLatenessNs())[0]).toBeGreaterThanOrEqual(0);
+  });
+
+  // No timer is this precise on an overloaded machine, where `npm test` must pass too.
+  it("fires the median timer less than 1 ms late", LONG, async () => {
     // Retry, since a busy machine can delay a single measurement.
-    await eventually(async () => {
-      const lateNs = await measureLatenessNs();
-      expect(lateNs[0]).toBeGreaterThanOrEqual(0);
-      return lateNs[100]! < NS_PER_MS;
-    });
+    await eventually(async () => (await measureLatenessNs())[100]! < NS_PER_MS);
   });
 
   it("does not busy-wait while no timer is due", async () => {
