@@ -87,8 +87,8 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
       <p>${settings.join(" · ")}</p>
       <pre tabindex="0">${command}</pre>
       <p class="hint">
-        Simulated runs took the fast path, which checks ${curves ? "only the observer's" : "no"}
-        invariants. The <code>command</code> column of the CSV file repeats any run with all checks.
+        For speed, the simulator checked ${curves ? "only the observer's" : "no"} invariants. The
+        <code>command</code> column of the CSV file repeats any run with all checks.
       </p>
       <h2>All combinations</h2>
       <p class="hint">

@@ -96,7 +96,7 @@ ${setting("loss", "Loss", 5)}
 <div id="parameters" class="advanced" role="group" aria-label="Parameters of the protocol"></div>
 ${menu("topology", "Topology", TOPOLOGIES)}
 ${setting("children", "Children per robot")}${setting("degree", "Degree")}${setting("rewire", "Rewiring probability", 0.01)}${setting("links", "Links per new robot")}
-<label class="slider">Exchange<select id="exchange"><option value="push">push</option><option value="pull">pull</option><option value="push-pull">push-pull</option><option value="all">all three, side by side</option></select></label>
+<label class="slider">Exchange<select id="exchange"><option value="push">push</option><option value="pull">pull</option><option value="push-pull">push-pull</option><option value="all">all three</option></select></label>
 ${setting("fanout", "Fanout")}
 <label class="slider" for="robots">Robots<output id="robots-shown"></output><input type="range" id="robots" min="0" max="8"></label>
 ${setting("words", "Words")}${setting("publishEveryMs", "Stream: a word every", PUBLISH_STEP_MS)}${setting("duplicate", "Duplication", 5)}${setting("delayMs", "Delay", 5)}

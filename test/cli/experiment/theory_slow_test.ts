@@ -8,6 +8,7 @@ import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/sce
 import { mean, sum } from "../../../tools/statistics.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { LONG } from "../../support/runs.ts";
+import { hearsayInProcess } from "../in_process.ts";
 import { experiment, meanRounds } from "./support.ts";
 import { antiEntropy } from "../../support/protocols.ts";
 
@@ -145,4 +146,17 @@ test("each tenfold size adds the same rounds on a random regular graph", LONG, a
   );
   const [small = NaN, medium = NaN, large = NaN] = meanRounds(output);
   expect(Math.abs((large - medium) / (medium - small) - 1)).toBeLessThan(0.2);
+});
+
+test.for([
+  ["rumor", true],
+  ["flood", false],
+] as const)("names the formula below the table of %s: %s", async ([protocol, hasFormula]) => {
+  const options = `--protocol ${protocol} --robots 100 --seeds 2 --jobs 1 --measure residue`;
+  const { stdout } = await hearsayInProcess(["experiment", ...options.split(" ")], {
+    cwd: tempDirectory(),
+  });
+  expect(/"theory" comes from.* about exp\(-traffic\)/s.test(stdout.replaceAll("\n", " "))).toBe(
+    hasFormula,
+  );
 });
