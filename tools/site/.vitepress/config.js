@@ -5,6 +5,8 @@ const { sections, repositoryUrl } = JSON.parse(
   readFileSync(new URL("../content/site.json", import.meta.url), "utf8"),
 );
 
+const SEARCH_INDEX = "/@localSearchIndex";
+
 const pagesOf = (item) => item.items?.flatMap(pagesOf) ?? [item];
 
 /** Each section's title, as a link to its first page. */
@@ -28,7 +30,11 @@ export default {
   ignoreDeadLinks: "localhostLinks",
   transformHead: ({ siteData }) => [["link", { rel: "icon", href: `${siteData.base}favicon.svg` }]],
   // The search index and the API pages are large, but each is loaded only when it is needed.
-  vite: { build: { chunkSizeWarningLimit: 2000 } },
+  vite: {
+    build: { chunkSizeWarningLimit: 2000 },
+    // VitePress' search refers to its index by a URL that it does not resolve, so Vite would warn.
+    plugins: [{ name: "search-index", resolveId: (id) => (id === SEARCH_INDEX ? id : undefined) }],
+  },
   markdown: {
     theme: { light: "github-light-high-contrast", dark: "github-dark-high-contrast" },
     // Use GitHub's anchors, so that a link to a heading works in both places.
