@@ -13,7 +13,7 @@ import { CommandReader } from "../../workbench/programs/redis/resp.ts";
 import { hashSlot } from "../../robots/redis/client.ts";
 import { connect, whenReady } from "../../robots/redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
-import { checkRequirements, requiredCommands } from "../../redis_server/requirements.ts";
+import { requiredCommands } from "../../redis_server/requirements.ts";
 import type { PrivateServer } from "../../redis_server/private_server.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, type Running, startHearsay } from "../support/hearsay.ts";
@@ -132,14 +132,27 @@ test("the keys of every script share a hash slot, even if Redis is not a cluster
   expect(keyLists.filter((keys) => new Set(keys.map(hashSlot)).size > 1)).toEqual([]);
 });
 
-test("the ACL documented in docs/robots/redis.md passes the requirements check", async () => {
+test("the ACL documented in docs/robots/redis.md suffices, and protects other applications", async () => {
   const page = readFileSync(join(import.meta.dirname, "../../docs/robots/redis.md"), "utf8");
   const [, rules = ""] = /^ACL SETUSER hearsay (.*)$/m.exec(page) ?? [];
   const server = await startRedis();
   const words = rules.replaceAll("'", "").split(" ");
   await sendCommand(server, "ACL", "SETUSER", "hearsay", ...words, ">hunter2");
   const url = server.url.replace("//", "//hearsay:hunter2@");
-  await expect(checkRequirements(url, { run: freshRun() })).resolves.toBeUndefined();
+  const run = freshRun();
+  const { code, stderr } = await hearsay(args(url, "--run", run, "--quiet-period", "0"));
+  expect(code, stderr).toBe(0);
+  for (const command of ["status", "inspect", "clean"])
+    expect(await hearsayInProcess([command, run, "--redis", url])).toMatchObject({ code: 0 });
+
+  const lines = ["GET a", "SCAN 0", "RANDOMKEY", "KEYS *", "SCRIPT FLUSH", "FUNCTION FLUSH"];
+  for (const line of lines) {
+    const command = line.split(" ") as [string, ...string[]];
+    // Redis 6.2 has no functions.
+    await expect
+      .soft(sendCommand({ ...server, url }, ...command), line)
+      .rejects.toThrow(/NOPERM|unknown command/);
+  }
 });
 
 for (const [rows, tier] of byTier<[string, [string, ...string[]], RegExp]>(
