@@ -126,7 +126,7 @@ test("the robots survive the tutorial's partition and crash", LONG, async (conte
   expect(tutorial.isFinished).toBe(true);
 });
 
-test("the README's redis-cli commands show who learned what and who won", async (context) => {
+test("the README's redis-cli commands show who learned what, who won and a message", async (context) => {
   const cli = cliOf(redisBinary()) ?? context.skip("requires redis-cli");
   const run = freshRun();
   const args = [
@@ -150,11 +150,11 @@ test("the README's redis-cli commands show who learned what and who won", async 
   const outputs = readme.match(/(?<=^docker compose exec redis redis-cli ).*/gm)!.map(redisCli);
   expect(outputs).toEqual([
     expect.stringMatching(/"r\d learned \d+ words? from r\d .*: \d/),
-    expect.stringContaining(`"${winner} won`),
-    `"${winner}"\n`,
+    expect.stringMatching(/"text"\n.*has \d+ of 79 words/),
   ]);
 
-  const log = redisCli("LRANGE 'hearsay:{demo}:log' 0 -1");
+  const log = outputs[0]!;
+  expect(log.trimEnd().split("\n").slice(-5).join()).toContain(`"${winner} won`);
   expect(log).not.toMatch(/\) " |\\x|message|round|measure/);
   const lists = log.match(new RegExp(`(?<="${winner} (started|learned).*: ?)[\\d,-]+`, "g"))!;
   const indexes = lists
