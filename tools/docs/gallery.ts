@@ -36,14 +36,16 @@ const CHART_WIDTH = 560;
 
 const INTRODUCTION = `# Gallery
 
-Each picture leads to a question about gossip, and to the command that answers it. A *robot* is a node, and a *word* is a piece of news.`;
+Each picture leads to a question about gossip, and to the command that answers it. A *robot* is a node, and a *word* is a piece of news.
+Squares mark measurements of real systems.`;
 
 const METHOD = `Paste an entry's command to get exactly our numbers, and a page of charts, in less than a minute. [Experiments](../lab/experiments.md) explains
 how to ask your own question. The charts show simulated means with 95% confidence intervals, beside the
 [independent values](#how-the-answers-are-checked) that we check them against.
 
 With \`--synchronous\`, all robots act at the same moment, as in textbook models. Without it, a word can take several hops in one
-round, so it needs fewer rounds.`;
+round, so it needs fewer rounds. The column \`theory\` in the output of some commands comes from a formula, which the note below the
+table names. It is an approximation, and can lie outside the confidence interval.`;
 
 const CHECKS = `## How the answers are checked
 

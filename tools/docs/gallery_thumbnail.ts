@@ -30,12 +30,17 @@ export function thumbnailSvg(figure: Figure): string {
 <rect class="background" ${size}/>
 <path d="M${MARGIN} ${TOP - 4}V${BOTTOM}H${WIDTH - MARGIN}" fill="none" stroke="currentColor" opacity="0.3"/>
 <g fill="currentColor" opacity="0.75">
-<text x="${MARGIN - 4}" y="18">${escapeXml(figure.y.label)}</text>
-<text x="${WIDTH - MARGIN + 4}" y="${HEIGHT - 8}" text-anchor="end">${escapeXml(figure.x.label)}</text>
+<text x="${MARGIN - 4}" y="18">${labelOf(figure.y)}</text>
+<text x="${WIDTH - MARGIN + 4}" y="${HEIGHT - 8}" text-anchor="end">${labelOf(figure.x)}</text>
 </g>
 ${marks.join("\n")}
 </svg>
 `;
+}
+
+/** A thumbnail has no ticks, so only its label can show that an axis is logarithmic. */
+function labelOf({ label, type }: Figure["x" | "y"]): string {
+  return escapeXml(type === "log" ? `${label} (log)` : label);
 }
 
 function shapeOf({ x, y }: Figure, { kind, points }: FigureMark): string | undefined {
