@@ -44,7 +44,9 @@ test("counts the random kills among the faults of the summary", LONG, async () =
   await eventually(() => running.stdout().includes("(generation 3)"));
   running.process.kill("SIGINT");
   const { stdout } = await running.finished;
-  const kills = Number(/^ +faults .*?(\d+) kill a robot every 300 ms$/m.exec(stdout)?.[1]);
+  const kills = Number(
+    /^ +faults .*kill a robot every 300 ms: fired (\d+) times$/m.exec(stdout)?.[1],
+  );
   // The run may end between a kill and the report that its robot is down.
   expect(kills - stdout.match(/ s {2}r\d is down$/gm)!.length, stdout).toBeOneOf([0, 1]);
 });
