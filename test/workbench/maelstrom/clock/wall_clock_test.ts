@@ -61,7 +61,11 @@ describe("WallClock", () => {
   // No timer is this precise on an overloaded machine, where `npm test` must pass too.
   it("fires the median timer less than 1 ms late", LONG, async () => {
     // Retry, since a busy machine can delay a single measurement.
-    await eventually(async () => (await measureLatenessNs())[100]! < NS_PER_MS);
+    await eventually(async () => {
+      const lateNs = await measureLatenessNs();
+      expect(lateNs[0]).toBeGreaterThanOrEqual(0);
+      return lateNs[100]! < NS_PER_MS;
+    });
   });
 
   it("does not busy-wait while no timer is due", async () => {
