@@ -42,12 +42,13 @@ export function withoutDeadLinks(
   repositoryUrl: string | undefined,
 ): string {
   return markdown.replaceAll(CODE_OR_LINK, (match, image: string, text: string, link?: string) => {
-    if (link === undefined || /^([a-z]+:|#)/.test(link)) return match;
+    if (link === undefined) return match;
     const target = posix.join(posix.dirname(page), link);
     const label = withoutDeadLinks(text, page, isPublished, repositoryUrl);
-    const url = isPublished(target.split("#")[0]!)
-      ? link
-      : repositoryUrl && `${repositoryUrl}/${image === "" ? "blob" : "raw"}/HEAD/${target}`;
+    const url =
+      /^([a-z]+:|#)/.test(link) || isPublished(target.split("#")[0]!)
+        ? link
+        : repositoryUrl && `${repositoryUrl}/${image === "" ? "blob" : "raw"}/HEAD/${target}`;
     if (url === undefined || label === "") return image === "" ? label : "";
     return `${image}[${label}](${url})`;
   });
