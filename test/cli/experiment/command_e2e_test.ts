@@ -223,7 +223,7 @@ describe("summary", () => {
     const { stdout } = await hearsayInProcess(argumentsFor(options).slice(0, -1), { cwd });
     expect(stdout).toMatch(/^1 +0\/20 +- /m);
     expect(stdout).toMatch(new RegExp(`^3 +${converged}/20 +\\S+ ± \\S+ \\(${converged}\\)`, "m"));
-    expect(stdout).toMatch(/checks\s+no\s+invariants/);
+    expect(stdout).toMatch(/checked\s+no\s+invariants/);
     expect(stdout).not.toMatch(/.{81}/);
   });
 });
