@@ -64,9 +64,16 @@ async function expectClosedBeforeGap({ socket, received }: Client): Promise<void
   expect(received).toEqual(range(received.length));
 }
 
-/** Makes one peer fall behind, by queueing other messages for it alone. */
-function congest(mesh: Mesh, id: string): void {
-  for (let i = 0; i < 24; i++) mesh.send(id, "other", new Uint8Array(MIB));
+/**
+ * Makes one peer fall behind, by queueing other messages for it alone. Small broadcasts go between
+ * them, because a server gives up on a sender from which no Socket.IO message arrives for five
+ * seconds, and a busy machine needs longer than that to drain the queue.
+ */
+function congest({ mesh, io }: { mesh: Mesh; io: Server }, id: string): void {
+  for (let i = 0; i < 24; i++) {
+    io.volatile.emit("progress");
+    mesh.send(id, "other", new Uint8Array(MIB));
+  }
 }
 
 for (const [rows, tier] of byTier(
@@ -111,7 +118,7 @@ test("a slow server costs the clients of another one no piece and no acknowledgm
   const fast = await startServer("fast", a);
   const bystander = await slow.addClient([]);
   const recipient = await fast.addClient(["files"]);
-  congest(a.mesh, "slow");
+  congest(a, "slow");
   const files = a.io.to("files").timeout(BOUNDED_MS);
   const acks = await Promise.all(range(10).map((n) => files.emitWithAck("news", n, PIECE)));
   expect(acks.flat()).toEqual(range(10));
@@ -124,7 +131,7 @@ test("dropped volatile broadcasts, server-side events and oversized messages dis
   const b = await startServer("b", a);
   const client = await b.addClient([]);
   b.io.on("name", (ack: (id: string) => void) => ack("b"));
-  congest(a.mesh, "b");
+  congest(a, "b");
   for (let i = 0; i < 10; i++) {
     a.io.volatile.emit("frame", PIECE);
     a.io.serverSideEmit("piece", PIECE);
@@ -161,7 +168,7 @@ test(
     const b = await startServer("b", a);
     const recipients = [await b.addClient(["first"]), await b.addClient(["second"])];
     const bystander = await b.addClient([]);
-    congest(a.mesh, "b");
+    congest(a, "b");
     for (const room of ["first", "second"])
       for (const n of range(10)) a.io.to(room).emit("news", n, PIECE);
     await a.io.sockets.adapter.close();
