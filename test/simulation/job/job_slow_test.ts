@@ -18,6 +18,7 @@ import { installJob } from "./installation.ts";
 import { jobTest } from "./job.ts";
 import type { MachineReport } from "./machine_program.ts";
 import { JOB_MUTANTS } from "./mutants.ts";
+import { drawSlowStart, type Focus, REDIS } from "./scenario.ts";
 import { winnerOf } from "../../support/winner.ts";
 
 const MUTANT_SEEDS_MAX = 300;
@@ -208,6 +209,33 @@ describe("a stream of words", REQUIRES_SIM_REDIS, () => {
       await sim.sleep(40_000);
       assert.match(output, expected);
     });
+  });
+});
+
+describe("a coordinator that has not read time zero yet", REQUIRES_SIM_REDIS, () => {
+  const cases: Record<string, Focus> = {
+    "stops the robots of other hosts on Ctrl-C": (random) => ({
+      ...drawSlowStart(random, { kind: "ctrl-c", phase: "robot-spawned", delayMs: 0, forMs: 0 }),
+      quietMs: 1500,
+    }),
+    "warns that a restart of Redis has lost it": (random) =>
+      drawSlowStart(random, { kind: "restart-redis", phase: "written", delayMs: 0, forMs: 5000 }),
+    "does not count jumps of the Redis clock as elapsed time": (random) => ({
+      ...drawSlowStart(random, {
+        kind: "isolate-coordinator",
+        phase: "robot-spawned",
+        delayMs: 0,
+        forMs: 6000,
+      }),
+      latenciesMs: {},
+      quietMs: 5000,
+      faults: { afterMs: 3000, durationMs: 5000, hosts: [REDIS], kinds: ["clock-jump"] },
+    }),
+  };
+
+  test.for(Object.keys(cases))("%s", LONG, async (name) => {
+    const options = { seeds: 6, shrink: false, out: false } as const;
+    await simulate(options, jobTest(await installJob(), cases[name]));
   });
 });
 

@@ -304,6 +304,26 @@ function drawTroubledEnding(random: Random): JobScenario {
   };
 }
 
+/**
+ * Draws a distant coordinator that is still starting its own host, and so is not polling yet, when
+ * the other hosts' robots begin to gossip.
+ */
+export function drawSlowStart(random: Random, ...incidents: Incident[]): JobScenario {
+  return {
+    ...drawMix(random, "shell"),
+    hosts: ["a", "b"],
+    groupCount: 2,
+    hostedGroupCount: 1,
+    quietMs: 300,
+    settings: { HEARSAY_COPIES: "2", HEARSAY_GOSSIP_INTERVAL: "200ms" },
+    isCoordinatorReplaced: false,
+    latenciesMs: { [COORDINATOR]: 150 },
+    redisConfig: { appendonly: "no" },
+    faults: { afterMs: 0, durationMs: 1000, hosts: [REDIS], kinds: ["pause", "reset"] },
+    incidents,
+  };
+}
+
 /** Draws a Redis that loses its data just after the write, which the coordinator has not seen. */
 function drawLostWin(random: Random): JobScenario {
   const mix = drawMix(random);
