@@ -235,7 +235,8 @@ describe("a coordinator that has not read time zero yet", REQUIRES_SIM_REDIS, ()
 
   test.for(Object.keys(cases))("%s", LONG, async (name) => {
     const options = { seeds: 6, shrink: false, out: false } as const;
-    await simulate(options, jobTest(await installJob(), cases[name]));
+    const result = await simulate(options, jobTest(await installJob(), cases[name]));
+    expect(result.runs).toHaveLength(options.seeds);
   });
 });
 
