@@ -238,6 +238,41 @@ describe("a coordinator that has not read time zero yet", REQUIRES_SIM_REDIS, ()
     const result = await simulate(options, jobTest(await installJob(), cases[name]));
     expect(result.runs).toHaveLength(options.seeds);
   });
+
+  test("does not end the run on Ctrl-C once it has been replaced", LONG, async () => {
+    const directory = await installJob();
+    const run = "run --run job --robots 2 --hosted 1 --seed 1 --quiet-period 40s --timeout 5m";
+    const { runs: results } = await simulate({ shrink: false, out: false }, async (sim) => {
+      const output: Record<string, string> = {};
+      const start = (name: string, command: string) =>
+        sim.host(name, "./machine_program.ts", {
+          args: [
+            join(directory, "bin/hearsay.mjs"),
+            ...`${command} --redis redis://redis --log-level debug`.split(" "),
+          ],
+          readOnly: [directory],
+          onOutput: (line) => void (output[name] = `${output[name] ?? ""}${line}\n`),
+        });
+      const waitFor = async (name: string, text: string): Promise<void> => {
+        const hasPrinted = (): boolean => output[name]?.includes(text) ?? false;
+        while (!hasPrinted()) await sim.sleep(10);
+      };
+      await sim.redis("redis");
+      await start("host", "host job --wait 1m");
+      await start("old", run);
+      sim.setLatency(300, "old", "redis");
+      await waitFor("host", "robot-spawned");
+      const { pid } = sim.processes("old").find(({ argv }) => argv[2] === "run")!;
+      sim.kill("old", pid, "SIGSTOP");
+      await start("new", run);
+      await waitFor("new", "attached to run");
+      sim.kill("old", pid, "SIGINT");
+      sim.kill("old", pid, "SIGCONT");
+      await waitFor("new", "command-exited");
+      return output["new"];
+    });
+    expect(results[0]!.result).toContain('"command-exited","code":0');
+  });
 });
 
 describe("a whole run", REQUIRES_SIM_REDIS, () => {
