@@ -146,6 +146,8 @@ test("the ACL documented in docs/robots/redis.md suffices, and protects other ap
     expect(await hearsayInProcess([command, run, "--redis", url])).toMatchObject({ code: 0 });
 
   const lines = ["GET a", "SCAN 0", "RANDOMKEY", "KEYS *", "SCRIPT FLUSH", "FUNCTION FLUSH"];
+  // Tracking would report the name of every key that changes.
+  lines.push("CLIENT TRACKING ON BCAST");
   for (const line of lines) {
     const command = line.split(" ") as [string, ...string[]];
     // Redis 6.2 has no functions.
