@@ -37,7 +37,7 @@ const CHART_WIDTH = 560;
 const INTRODUCTION = `# Gallery
 
 Each picture leads to a question about gossip, and to the command that answers it. A *robot* is a node, and a *word* is a piece of news.
-Squares mark measurements of real systems.`;
+Squares mark measurements of real systems, and "(log)" marks a logarithmic axis.`;
 
 const METHOD = `Paste an entry's command to get exactly our numbers, and a page of charts, in less than a minute. [Experiments](../lab/experiments.md) explains
 how to ask your own question. The charts show simulated means with 95% confidence intervals, beside the
