@@ -63,7 +63,11 @@ export class StreamPublisher implements Part {
 
   /** Stops the robots at the end of the stream, however late they hear that the run has ended. */
   beforeChange(): void {
-    const endMs = streamEndMs(this.#stream, this.#context.run.config.secret.wordCount);
+    const { protocol, secret } = this.#context.run.config;
+    // A process that was frozen since before time zero must still report to the observer, or it would
+    // seem to have crashed. `RoundReporter` stops the robots after that.
+    if (protocol.isObserved && this.#startMs === undefined) return;
+    const endMs = streamEndMs(this.#stream, secret.wordCount);
     if (this.#members.isGossiping && this.#elapsedMs() > endMs) this.#members.close();
   }
 

@@ -18,7 +18,7 @@ import { installJob } from "./installation.ts";
 import { jobTest } from "./job.ts";
 import type { MachineReport } from "./machine_program.ts";
 import { JOB_MUTANTS } from "./mutants.ts";
-import { drawSlowStart, type Focus, REDIS } from "./scenario.ts";
+import { drawFrozenStream, drawSlowStart, type Focus, REDIS } from "./scenario.ts";
 import { winnerOf } from "../../support/winner.ts";
 
 const MUTANT_SEEDS_MAX = 300;
@@ -146,6 +146,12 @@ describe("an observed run", REQUIRES_SIM_REDIS, () => {
 });
 
 describe("a stream of words", REQUIRES_SIM_REDIS, () => {
+  test("marks the reports of a robot that is frozen throughout", LONG, async () => {
+    const options = { seeds: 6, shrink: false, out: false } as const;
+    const result = await simulate(options, jobTest(await installJob(), drawFrozenStream));
+    expect(result.runs).toHaveLength(options.seeds);
+  });
+
   // r1 publishes at 2, 4 and 6 s. Each word takes 500 ms to r2, and another 500 ms to r3.
   const options =
     "--robots 3 --topology line --sources r1 --protocol flood --words 3 --latency 500ms --gossip-interval 1s --publish-every 2s --warm-up 2s";

@@ -154,6 +154,24 @@ export function drawObserved(
   return withObserver({ ...mix, quietMs: 8000, incidents: [incident, ...mix.incidents.slice(2)] });
 }
 
+/** Draws a robot that is frozen from before time zero until an observed stream has ended. */
+export function drawFrozenStream(random: Random): JobScenario {
+  return {
+    ...drawObserved(random, "freeze-robot"),
+    // A stream needs two survivors, and one process may crash for good.
+    hosts: ["a", "b", "c"],
+    groupCount: 3,
+    observedWords: "stream",
+    observedRounds: 20,
+    isDoneEarly: false,
+    settings: { HEARSAY_GOSSIP_INTERVAL: "200ms" },
+    startDelaysMs: {},
+    latenciesMs: {},
+    incidents: [{ kind: "freeze-robot", phase: "robot-joined", delayMs: 100, forMs: 6000 }],
+    faults: { afterMs: 0, durationMs: 1000, hosts: [REDIS], kinds: ["pause", "reset"] },
+  };
+}
+
 /** Replaces the quiet period with an observation that is as long, and outlasts any permanent crash. */
 function withObserver(scenario: JobScenario): JobScenario {
   const interval = scenario.settings["HEARSAY_GOSSIP_INTERVAL"]!;
