@@ -82,6 +82,8 @@ async function setUp(overrides: Overrides = {}) {
       })),
       store,
     );
+  /** Sets time zero first, as a host would, because no robot can win before it. */
+  const afterStart = <T>(step: () => Promise<T>) => store.start().then(step);
   const now = Performance.prototype.now.bind(performance);
   let skippedMs = 0;
   vi.spyOn(performance, "now").mockImplementation(() => now() + skippedMs);
@@ -119,9 +121,11 @@ async function setUp(overrides: Overrides = {}) {
       return outcome;
     },
     claim: (claimant = r1) => claimWinner(store, { claimant, generation: 1, digest: file.sha256 }),
-    write: () => report({ kind: "winner" }, { kind: "written", file }, { kind: "stopped" }),
+    write: () =>
+      afterStart(() => report({ kind: "winner" }, { kind: "written", file }, { kind: "stopped" })),
     upload: (text = SECRET) => store.result.write(new Map([["secret.txt", Buffer.from(text)]])),
-    announce: () => store.end({ cause: "won", win: { robot: r1, host: "yonder", file } }),
+    announce: () =>
+      afterStart(() => store.end({ cause: "won", win: { robot: r1, host: "yonder", file } })),
     /** Waits for another attempt to open, in which the test then plays the robots. */
     async nextAttempt() {
       await eventually(async () => {
