@@ -588,6 +588,15 @@ describe("teardown", () => {
     });
   });
 
+  test("the summary and the report warn if Redis has lost time zero", async () => {
+    const t = await prepared();
+    await t.upload();
+    await t.store.end({ cause: "won", win: { robot: r1, host: "yonder", file: t.file } });
+    const warning = "Redis lost the start time";
+    expect((await t.perform()).warnings).toEqual([expect.stringContaining(warning)]);
+    expect(read(t.local("report.html"))).toContain(warning);
+  });
+
   test("writes no copy if the winner reports another digest", async () => {
     const t = await prepared();
     t.file.sha256 = "forged";

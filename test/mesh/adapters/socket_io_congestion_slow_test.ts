@@ -160,6 +160,22 @@ test("an upload in replies leaves room for broadcasts and other replies", LONG, 
   await expectComplete(client, 1);
 });
 
+test("a broadcast that waits too long behind other messages counts as lost", LONG, async () => {
+  const a = await startServer("a");
+  const b = await startServer("b", a);
+  const client = await b.addClient([]);
+  // The queue takes at least 12 seconds to drain, on a machine of any speed.
+  const blocker = new Int32Array(new SharedArrayBuffer(4));
+  b.mesh.subscribe("other", () => void Atomics.wait(blocker, 0, 0, 500));
+  for (let i = 0; i < 24; i++) a.mesh.send("b", "other", new Uint8Array(MIB));
+  a.io.emit("news", 0);
+  await eventually(() => client.socket.disconnected || client.received.length > 0);
+  expect(client.received).toEqual([]);
+  expect([...b.errors]).toEqual([
+    "closed 1 Socket.IO connection: messages from a may have been lost",
+  ]);
+});
+
 test(
   "a server that shuts down during uploads first reports what it has dropped",
   LONG,
