@@ -32,6 +32,7 @@ const SEEDS_PER_ROUND = 10_000;
 const LONG_TEST_STEPS = {
   scale: /^test\/mesh\/scale_e2e/,
   packages: /^test\/tools\/(package|docs\/site)/,
+  gallery: /^test\/tools\/docs\/gallery/,
   processes: /e2e/,
   scenarios: /./,
 };
@@ -49,6 +50,7 @@ const STEPS: readonly Step[] = [
   { name: "gate", summary: "the checks and tests of every push", run: () => execute([".ci/run"]) },
   longTests("processes", "long tests with real processes, Redis or a browser"),
   longTests("scenarios", "long tests that run in one process, mostly in virtual time"),
+  longTests("gallery", "the gallery against new runs of its experiments"),
   longTests("packages", "both packages, and the documentation site"),
   {
     name: "docker",
@@ -67,7 +69,7 @@ const STEPS: readonly Step[] = [
 
 const HELP = `Usage: npm run test:release -- [options] [steps...]
 
-Run the release check, which takes about 90 minutes on two cores, or some of its
+Run the release check, which takes about 100 minutes on two cores, or some of its
 steps. A step that fails does not stop the later ones.
 
 Steps ("sweep" selects every sweep):

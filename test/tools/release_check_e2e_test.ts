@@ -28,6 +28,7 @@ function start(args: readonly string[], gate = "#!/bin/sh") {
     "test/e2e/failover_test.ts": "",
     "test/mesh/churn_slow_test.ts": "",
     "test/mesh/scale_e2e_test.ts": "",
+    "test/tools/docs/gallery_e2e_test.ts": "",
     "test/tools/package_e2e_test.ts": "",
   })) {
     mkdirSync(dirname(join(root, path)), { recursive: true });
@@ -51,10 +52,11 @@ describe("the release check", REQUIRES_POSIX, () => {
     expect(output.match(/\S+_test\.ts/g)).toEqual([
       "test/e2e/failover_test.ts",
       "test/mesh/churn_slow_test.ts",
+      "test/tools/docs/gallery_e2e_test.ts",
       "test/tools/package_e2e_test.ts",
       "test/mesh/scale_e2e_test.ts",
     ]);
-    expect(output.match(/--tags-filter long and not nightly test/g)).toHaveLength(4);
+    expect(output.match(/--tags-filter long and not nightly test/g)).toHaveLength(5);
     expect(output).toMatch(/^gate +FAILED +\d.*\nprocesses +passed +\d/m);
     expect(output).toMatch(/Repeat what failed:\nnpm run test:release -- gate\n$/);
   });
