@@ -320,7 +320,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       question: "Where does the Serf prediction fail?",
       axes: { x: "fraction of UDP packets lost", y: "false suspicions per minute" },
       answer: (at) =>
-        `At 20% loss, the model has ${whole(at({ loss: "0.2" }))} false suspicions per minute, and Serf only ${SERF_FALSE_SUSPICIONS.toFixed(1)}.`,
+        `At 20% loss, the model has ${whole(at({ loss: "0.2" }))} false suspicions per minute, and Serf has ${whole(SERF_FALSE_SUSPICIONS)}.`,
       explanation: `If UDP packets are lost, the model predicts many false suspicions, but Serf has almost none, because it repeats the ping over TCP. With TCP
         blocked too, Serf has ${Math.round(mean(SERF.falseSuspicionsPerMinute.tcpBlocked))} per minute at 20% loss, so the model describes a network on which that fallback does not work.
         The command simulates one minute, and warns that no robot crashes.`,
