@@ -133,7 +133,9 @@ test("stops nodes that forward every message forever", async () => {
 });
 
 test("does not take chatty nodes for a flood", LONG, async () => {
-  const chatty = "if (!seen.has(message)) setInterval(forward, 10)";
+  // Each broadcast starts 30 messages, which bounce between two nodes forever. They go as fast as the
+  // machine allows, but their number is bounded. A fixed rate would be a real flood on a busy machine.
+  const chatty = `if (msg_id) for (let i = 0; i < 10; i++) forward(); else send(src, { type, message })`;
   const { valid, explanation } = await testBroadcast(chatty, 8000);
   expect(valid, explanation).toBe(true);
 });
