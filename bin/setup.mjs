@@ -17,14 +17,9 @@ import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node
 import { delimiter, dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { npmCommand, ROOT, SETUP_LOCK } from "./runtime.mjs";
+import { INSTALLED, installsNativePackages, npmCommand, ROOT, SETUP_LOCK } from "./runtime.mjs";
 import { findNode, linkNode } from "./select_node.mjs";
 
-/**
- * Path of npm's hidden lockfile. npm writes this file last, so its presence means that the
- * installation completed.
- */
-const INSTALLED = join(ROOT, "node_modules/.package-lock.json");
 const LOCKFILE = join(ROOT, "package-lock.json");
 
 const OMITS_DEV = process.argv.includes("--omit=dev");
@@ -146,6 +141,7 @@ function install(supportedNode) {
   // First delete the lockfile that npm keeps in node_modules. Otherwise, an interrupted
   // installation would look complete.
   rmSync(INSTALLED, { force: true });
+  // A distribution's npm may work only with the distribution's Node, so that one is preferred.
   const node = installsNativePackages(process.version) ? process.execPath : supportedNode;
   const [command, args] = npmCommand(
     [
@@ -167,14 +163,4 @@ function install(supportedNode) {
   // npm does not fail if it cannot download an optional dependency.
   else if (status === 0) cause = "npm skipped some of them; check the network and try again";
   throw new Error(`cannot install dependencies: ${cause}`);
-}
-
-/**
- * Returns whether npm installs the bundler's native package under a Node version. It silently skips
- * an optional package whose `engines` exclude that version. Other versions keep running npm
- * themselves, because a distribution's npm may work only with the distribution's Node.
- */
-function installsNativePackages(version) {
-  const [major, minor] = version.slice(1).split(".").map(Number);
-  return major > 22 || (major === 22 && minor >= 12) || (major === 20 && minor >= 19);
 }

@@ -3,7 +3,9 @@
  *
  * @module
  */
-import { RUNS_FROM_SOURCE } from "./paths.ts";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { PACKAGE_ROOT, RUNS_FROM_SOURCE } from "./paths.ts";
 
 /** Names of the npm scripts that run the CLI in a clone. */
 const SCRIPTS = new Set(["hearsay", "start", "glomers", "test:release"]);
@@ -16,9 +18,19 @@ export function ownCommand(env: NodeJS.ProcessEnv = process.env): string {
   if (!RUNS_FROM_SOURCE) {
     const [manager] = /^(npm|pnpm|yarn)\b/.exec(env["npm_config_user_agent"] ?? "") ?? [];
     if (manager === undefined) return "hearsay";
-    return `${manager === "npm" ? "npx" : manager} hearsay`;
+    return manager === "npm" ? `npx ${npxSource()}` : `${manager} hearsay`;
   }
   const script = env["npm_lifecycle_event"] ?? "";
   if (script === "npx") return "npx hearsay";
   return SCRIPTS.has(script) ? "npm run hearsay --" : "hearsay";
+}
+
+/** Returns the git URL from which npx has installed this package. `npx hearsay` would ask the registry. */
+function npxSource(): string {
+  const project = join(PACKAGE_ROOT, "../..");
+  if (!/[\\/]_npx[\\/]\w+$/.test(project)) return "hearsay";
+  const { dependencies } = JSON.parse(readFileSync(join(project, "package.json"), "utf8")) as {
+    dependencies?: { hearsay?: string };
+  };
+  return /^(git|bitbucket:)[\w+:/@.#%-]+$/.exec(dependencies?.hearsay ?? "")?.[0] ?? "hearsay";
 }

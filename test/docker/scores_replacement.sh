@@ -5,7 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-image=hearsay:0.1.0
+image=hearsay:0.2.0
 project=hearsay-replacement-test
 client=$project-client
 directory=$(mktemp -d)

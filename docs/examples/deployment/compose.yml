@@ -3,7 +3,7 @@ name: leaderboard
 
 services:
   scores:
-    image: hearsay:0.1.0
+    image: hearsay:0.2.0
     pull_policy: never
     command: ["scores", "--merge", "sum", "--token-file", "/run/secrets/token"]
     environment:
