@@ -6,6 +6,7 @@
 import { resolve } from "node:path";
 
 import { formatDuration } from "../lib/format.ts";
+import { booleanFromEnv } from "../lib/platform/environment.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import { OldRedisError, type RedisBinary } from "./binary.ts";
 import type { RedisContainer } from "./container.ts";
@@ -40,8 +41,11 @@ export interface FindOptions {
    * because any user of this machine may have started it. @default false
    */
   readonly hasOwnSecret?: boolean;
-  /** Whether a package, container image or source release may be downloaded. @default true */
-  readonly allowDownload?: boolean;
+  /**
+   * Whether a package, container image or source release may be downloaded.
+   * @default true, unless HEARSAY_DOWNLOAD_REDIS=0 is set
+   */
+  readonly allowDownload?: boolean | undefined;
   /** Whether to try a container last, because the caller needs an executable. @default false */
   readonly prefersExecutable?: boolean;
   /** Password that a private server requires. @default none */
@@ -110,7 +114,7 @@ export async function findRedis(options: FindOptions): Promise<FoundRedis> {
  * @throws UserError if every source fails, or `use` rejects for its executable.
  */
 export function findRedisExecutable<T>(
-  options: Pick<FindOptions, "env" | "cacheDir" | "log" | "allowDownload">,
+  options: Pick<FindOptions, "env" | "cacheDir" | "log">,
   use: (binary: RedisBinary) => Promise<T>,
 ): Promise<T> {
   // Any server that is not on PATH ends up in the cache. Once one there runs, a further download
@@ -130,18 +134,25 @@ export function findRedisExecutable<T>(
 /** @param failure For the error message: the attempts so far, and a way out besides installing. */
 async function fromFirstSource<T>(
   sources: Iterable<RedisSource>,
-  { env, cacheDir, log, allowDownload = true }: FindOptions,
+  options: FindOptions,
   use: (program: RedisBinary | RedisContainer) => Promise<T>,
   { tried, needsExecutable }: { readonly tried: string[]; readonly needsExecutable?: boolean },
 ): Promise<T> {
+  const { env, cacheDir, log } = options;
   // Report an invalid timeout once, rather than as the failure of every source.
   stallTimeoutMs(env);
   const reporter = new ProgressReporter(log);
   const context = { env, cached: resolve(cacheDir, "redis"), progress: reporter.update };
   let hasOldPackage = hasOldRedisPackage();
-  for (const { name, find, get } of sources) {
+  let isAnnounced = false;
+  for (const { name, kind, find, get } of sources) {
     const paths = find(context);
     if (paths.length === 0) tried.push(`${name}: not found`);
+    else if (kind !== "installed" && !isAnnounced) {
+      const place = kind === "container" ? "in a container" : `into ${context.cached}`;
+      log(`Found no Redis. Fetching one ${place}; HEARSAY_DOWNLOAD_REDIS=0 prevents this.`);
+      isAnnounced = true;
+    }
     for (const path of paths) {
       try {
         return await use(await get(path, context));
@@ -155,16 +166,21 @@ async function fromFirstSource<T>(
       }
     }
   }
+  const allowDownload = mayDownload(options);
   const machine = { env, platform: process.platform, allowDownload, hasOldPackage };
   throw new UserError(noRedisMessage(tried, machine, needsExecutable));
 }
 
-function usableSources({ allowDownload = true, prefersExecutable }: FindOptions): RedisSource[] {
-  const sources = REDIS_SOURCES.filter(({ kind }) => allowDownload || kind === "installed");
+function mayDownload({ allowDownload, env }: FindOptions): boolean {
+  return allowDownload ?? booleanFromEnv("HEARSAY_DOWNLOAD_REDIS", true, env);
+}
+
+function usableSources(options: FindOptions): RedisSource[] {
+  const sources = REDIS_SOURCES.filter(({ kind }) => mayDownload(options) || kind === "installed");
   const containers = sources.filter(({ kind }) => kind === "container");
   // Neither Redis nor Valkey runs natively on Windows.
   if (process.platform === "win32") return containers;
-  if (!prefersExecutable) return sources;
+  if (!options.prefersExecutable) return sources;
   return [...sources.filter(({ kind }) => kind !== "container"), ...containers];
 }
 

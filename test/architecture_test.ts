@@ -6,7 +6,7 @@ import { globSync, readFileSync } from "node:fs";
 import { join, posix, sep } from "node:path";
 import { describe, expect, it } from "vitest";
 
-import { HASHED_DIRECTORIES } from "../lab/experiment/code_hash.ts";
+import { HASHED_DIRECTORIES } from "../lib/platform/code_hash.ts";
 import { OWN_PATHS } from "../workbench/own_frames.ts";
 import {
   type Files,

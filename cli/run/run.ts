@@ -5,8 +5,8 @@
  */
 import { type Command, Option } from "commander";
 import { CommandWithShortHelp } from "../help.ts";
+import { booleanFromEnv } from "../../lib/platform/environment.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
-import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
 import { checkRequirements, runRequirements } from "../../redis_server/requirements.ts";
 import { HEALTHY_MS, killEveryMsMin } from "../../coordinator/policy/restart_policy.ts";
 import { checkOutput } from "../../coordinator/results/run_directory.ts";
@@ -30,7 +30,6 @@ import {
   jsonOption,
   logLevelOption,
   redisOption,
-  booleanFromEnv,
 } from "../shared/shared_options.ts";
 import { findRedisWith } from "../shared/find_redis.ts";
 import { type Address, durationOption, runName, integerInRange } from "../shared/values.ts";
@@ -116,7 +115,8 @@ export function runCommand(): Command {
     )
     .addOption(hostNameOption())
     .addOption(redisOption())
-    .option("--download-redis", "download Redis if no server is found (always on in a clone)")
+    .option("--download-redis", "fetch Redis if none is found, even with HEARSAY_DOWNLOAD_REDIS=0")
+    .option("--no-download-redis", "fail instead of fetching Redis")
     .addOption(
       durationOption(
         "--wait",
@@ -188,6 +188,8 @@ function readSwitchVariables(command: Command): void {
     if (
       option.required ||
       WITHOUT_VARIABLE.has(name) ||
+      // The search for Redis reads this variable, whose default is true.
+      name === "downloadRedis" ||
       command.getOptionValueSource(name) === "cli"
     )
       continue;
@@ -229,8 +231,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
     () => isReady,
     () => session?.metrics ?? upMetric(false),
   );
-  const allowDownload = flags.downloadRedis === true || RUNS_FROM_SOURCE;
-  const findOptions = { allowDownload, hasOwnSecret: hasOwnSecret(given) };
+  const findOptions = { allowDownload: flags.downloadRedis, hasOwnSecret: hasOwnSecret(given) };
   const note = (line: string): void => startupDisplay.note(line);
   // With --again, retry until Redis is ready. Docker Compose uses this flag, and it starts Redis at
   // the same time as this command.

@@ -113,7 +113,6 @@ export function findRedisWith(
     env: process.env,
     cacheDir: cacheDirectory(),
     log,
-    allowDownload: false,
     privatePassword,
     ...options,
   });

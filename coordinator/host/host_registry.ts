@@ -8,6 +8,7 @@ import type { HostLoad } from "../policy/fair_share.ts";
 import { HostLiveness } from "../policy/host_liveness.ts";
 import { KEY_TTL_MS } from "../../robots/redis/keys.ts";
 import { LEASE_MS } from "./leases.ts";
+import type { Release } from "./release.ts";
 
 /**
  * Stores a heartbeat and returns all hosts. The caller keeps its number unless it has none yet, or
@@ -34,7 +35,7 @@ redis.call('PEXPIRE', KEYS[1], ${KEY_TTL_MS})
 return redis.call('HGETALL', KEYS[1])`;
 
 /** A live host of a run. */
-export interface RegisteredHost extends HostLoad {
+export interface RegisteredHost extends HostLoad, Release {
   /** Label of the machine, which need not be unique. */
   readonly name: string;
   /** The lowest number, from 1, that no other host held when this host registered. */

@@ -16,7 +16,7 @@ import { close, connect, whenReady } from "../../robots/redis/connect.ts";
 import { explainError, ignoreOutage, rejectionReason } from "../../robots/redis/errors.ts";
 import { isLost } from "../../robots/redis/library_patches.ts";
 import { EXPERIMENT_QUEUE_PREFIX } from "../../robots/redis/keys.ts";
-import { readCodeHash } from "../experiment/code_hash.ts";
+import { readCodeHash } from "../../lib/platform/code_hash.ts";
 import { usableMemoryBytes } from "../sweep/plan.ts";
 import {
   admit,

@@ -3,12 +3,13 @@
  *
  * @module
  */
+import { ownRelease } from "../../coordinator/host/release.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { DEFAULT_PROTOCOL } from "../../robots/protocols/choice.ts";
 import { plainSettings } from "../../robots/settings.ts";
 
 export const RUN_CONFIG: RunConfig = {
-  version: "0.1.0",
+  ...ownRelease(),
   ...plainSettings({ seed: "7", robots: 2 }, "real"),
   timeoutMs: 60_000,
   protocol: DEFAULT_PROTOCOL,

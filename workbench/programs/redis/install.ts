@@ -16,7 +16,7 @@ import { environmentOf, type RedisBinary } from "../../../redis_server/binary.ts
 import { installInCache } from "../../../redis_server/cache.ts";
 import { findRedisExecutable } from "../../../redis_server/find.ts";
 import { runTool } from "../../../redis_server/tool.ts";
-import { cacheDirectory, RUNS_FROM_SOURCE } from "../../../lib/platform/paths.ts";
+import { cacheDirectory } from "../../../lib/platform/paths.ts";
 import {
   ENTROPY_BYTES,
   type LockstepInput,
@@ -50,10 +50,7 @@ const SELF_TEST = [
 
 try {
   const library = await compile(process.argv[2]!);
-  const { env } = process;
-  // Like `hearsay run`, an installed package downloads a server only with the user's consent.
-  const allowDownload = RUNS_FROM_SOURCE || /^(1|true)$/.test(env["HEARSAY_DOWNLOAD_REDIS"] ?? "");
-  const options = { env, cacheDir: cacheDirectory(), log: console.error, allowDownload };
+  const options = { env: process.env, cacheDir: cacheDirectory(), log: console.error };
   console.log(JSON.stringify(await findRedisExecutable(options, (each) => verify(each, library))));
 } catch (error) {
   console.log(JSON.stringify({ problem: (error as Error).message }));

@@ -1,16 +1,16 @@
 /**
- * Identifies the code that produces an experiment's rows. A clone, the package and the container
- * image of one commit have the same hash on every operating system, so they can work together.
+ * Identifies the code of a run or an experiment. A clone, the package and the container image of one
+ * commit have the same hash on every operating system, so they can work together.
  *
  * @module
  */
 import { createHash } from "node:crypto";
 import { globSync, readFileSync } from "node:fs";
 import { join, sep } from "node:path";
-import { RUNS_FROM_SOURCE } from "../../lib/platform/paths.ts";
+import { RUNS_FROM_SOURCE } from "./paths.ts";
 
-/** The directories whose code can change the values in a row. */
-export const HASHED_DIRECTORIES = ["coordinator", "lab", "lib", "proto", "robots"];
+/** The directories whose code can change the values in a row, or a message between machines. */
+export const HASHED_DIRECTORIES = ["cli/run", "coordinator", "lab", "lib", "proto", "robots"];
 
 /** The file in which the build stores the hash, because the package has no sources. */
 export const CODE_HASH_FILE = "sources.sha256";
