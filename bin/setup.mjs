@@ -14,12 +14,17 @@
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { delimiter, dirname, join } from "node:path";
+import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { INSTALLED, installsNativePackages, npmCommand, ROOT, SETUP_LOCK } from "./runtime.mjs";
+import { npmCommand, ROOT, SETUP_LOCK } from "./runtime.mjs";
 import { findNode, linkNode } from "./select_node.mjs";
 
+/**
+ * Path of npm's hidden lockfile. npm writes this file last, so its presence means that the
+ * installation completed.
+ */
+const INSTALLED = join(ROOT, "node_modules/.package-lock.json");
 const LOCKFILE = join(ROOT, "package-lock.json");
 
 const OMITS_DEV = process.argv.includes("--omit=dev");
@@ -34,7 +39,7 @@ try {
     // A checkout that is already set up takes no lock, so it may be read-only.
     if (!isInstalled(OMITS_DEV) || existsSync(SETUP_LOCK)) await lockUntilExit();
     const node = findNode();
-    if (!isInstalled(OMITS_DEV)) install(node.path);
+    if (!isInstalled(OMITS_DEV)) install(node.version);
     linkNode(node);
   } else if (!isInstalled(OMITS_DEV)) {
     // Use Deno's installer, since npm may not be available. Node.js is not needed, because Deno
@@ -132,8 +137,8 @@ function readPackages(file) {
   }
 }
 
-/** @param {string} supportedNode Path of the Node.js binary that will load the packages. */
-function install(supportedNode) {
+/** @param {string} nodeVersion The version of the Node.js that will load the packages. */
+function install(nodeVersion) {
   // `npm ci` first empties node_modules, which would break a run in another terminal.
   const lacksOnlyDev = isInstalled(true);
   const hasDev = Object.values(readPackages(INSTALLED) ?? {}).some(({ dev }) => dev);
@@ -141,20 +146,18 @@ function install(supportedNode) {
   // First delete the lockfile that npm keeps in node_modules. Otherwise, an interrupted
   // installation would look complete.
   rmSync(INSTALLED, { force: true });
-  // A distribution's npm may work only with the distribution's Node, so that one is preferred.
-  const node = installsNativePackages(process.version) ? process.execPath : supportedNode;
-  const [command, args] = npmCommand(
-    [
-      ...(lacksOnlyDev ? ["install", "--no-save", "--package-lock"] : ["ci"]),
-      OMITS_DEV && !hasDev ? "--omit=dev" : "--include=dev",
-      ..."--include=optional --ignore-scripts --no-audit --no-fund --loglevel=error".split(" "),
-    ],
-    node,
-  );
-  const PATH = `${dirname(node)}${delimiter}${process.env.PATH}`;
+  const [command, args] = npmCommand([
+    ...(lacksOnlyDev ? ["install", "--no-save", "--package-lock"] : ["ci"]),
+    OMITS_DEV && !hasDev ? "--omit=dev" : "--include=dev",
+    ..."--include=optional --ignore-scripts --no-audit --no-fund --loglevel=error".split(" "),
+  ]);
+  // npm silently skips an optional package whose `engines` exclude `process.version`, and has no
+  // option for that. It cannot simply run on the newer Node, as a distribution's npm needs its own.
+  const preload = `Object.defineProperty(process,'version',{value:'${nodeVersion}'})`;
+  const NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ""} --import=data:text/javascript,${preload}`;
   const { error, status, signal } = spawnSync(command, args, {
     cwd: ROOT,
-    env: node === process.execPath ? process.env : { ...process.env, PATH },
+    env: nodeVersion === process.version ? process.env : { ...process.env, NODE_OPTIONS },
     stdio: ["ignore", "ignore", "inherit"],
   });
   if (status === 0 && isInstalled(OMITS_DEV)) return;

@@ -35,7 +35,7 @@ export function debianInstaller(packages: PackageSets, given: NodeJS.ProcessEnv)
 }
 
 /**
- * Checks for the releases that run Node 22 but package Redis 6.0 or older: Debian 10 and 11, Ubuntu
+ * Checks for the releases that run Node but package Redis 6.0 or older: Debian 10 and 11, Ubuntu
  * 20.04 and 22.04, and their derivatives.
  */
 export function hasOldRedisPackage(

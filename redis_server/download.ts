@@ -1,6 +1,6 @@
 /**
- * Downloads a small file, through a proxy if one is configured. `fetch` cannot be used, because it
- * has no proxy support in Node 22.18.
+ * Downloads a small file, through a proxy if one is configured. `fetch` cannot be used, because its
+ * proxy settings apply to the whole process.
  *
  * @module
  */

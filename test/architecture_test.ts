@@ -16,8 +16,13 @@ import {
   SOURCES,
   violationsOf,
 } from "./support/architecture.ts";
+import { readSyntax } from "./support/syntax.ts";
 
 const ROOT = join(import.meta.dirname, "..");
+
+/** Matches the modules that reach Redis or encode a message. */
+const WIRE_MODULES =
+  /^(ioredis|bullmq|proto\/.*|robots\/redis\/(connect|event_stream|run_store)\.ts)$/;
 
 function project(): Files {
   const paths = globSync(`{${SOURCES.join()},tools,test,bench,bin,docs}/**/*.{ts,mjs,js}`, {
@@ -103,7 +108,25 @@ describe("project architecture", () => {
       for (const path of mayImport) reachable.add(path.split("/")[0]!);
     }
     // Displays and the search for a Redis server do not affect the results.
-    expect(new Set([...HASHED_DIRECTORIES, "ui", "redis_server"])).toEqual(reachable);
+    expect(reachable.difference(new Set(HASHED_DIRECTORIES))).toEqual(
+      new Set(["ui", "redis_server"]),
+    );
+  });
+
+  it("hashes all the code with which hosts, robots and coordinators exchange messages", () => {
+    const loaded = new Set(["cli/run/host.ts", "cli/run/run.ts", "robots/main.ts"]);
+    const clients = new Set<string>();
+    for (const path of loaded) {
+      for (const { specifier, typeOnly } of readSyntax(path, files.get(path)!).imports) {
+        if (typeOnly) continue;
+        const target = specifier.startsWith(".") ? posix.join(path, "..", specifier) : specifier;
+        if (files.has(target) && target.endsWith(".ts")) loaded.add(target);
+        if (WIRE_MODULES.test(target)) clients.add(path);
+      }
+    }
+    expect(clients).toContain("lib/events.ts");
+    // These only ask a server about itself.
+    expect([...clients].filter((path) => !isIn(path, HASHED_DIRECTORIES)).sort()).toEqual([]);
   });
 
   it("has no rule violations", () => {

@@ -51,7 +51,7 @@ const STEPS: readonly Step[] = [
   longTests("processes", "long tests with real processes, Redis or a browser"),
   longTests("scenarios", "long tests that run in one process, mostly in virtual time"),
   longTests("gallery", "the gallery against new runs of its experiments"),
-  longTests("packages", "both packages, and the documentation site"),
+  longTests("packages", "both packages, each way to install, and the documentation site"),
   {
     name: "docker",
     summary: "docker-compose.yml and sim.redis on a real Docker engine",

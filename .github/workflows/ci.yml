@@ -21,8 +21,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest]
-        # "22" resolves to the latest 22.x, which satisfies the 22.18 minimum.
-        node: ["22", "24", "26"]
+        node: ["26"]
         redis: [package]
         include:
           # Fresh machines: setup must provide Redis, and on Node 20 a newer Node.
@@ -66,7 +65,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: "22"
+          node-version: "26"
           check-latest: true
           cache: npm
       - name: Run the mesh, lab, workbench and apps

@@ -47,10 +47,9 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      # Use an old Node on purpose, to check that setup installs a newer one.
       - uses: actions/setup-node@v6
         with:
-          node-version: "20"
+          node-version: "26"
           cache: npm
       - name: Real time, official settings
         run: npm run glomers -- --only "${{ matrix.row }}"
@@ -104,7 +103,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: "20"
+          node-version: "26"
           cache: npm
       - uses: actions/setup-java@v5
         with:

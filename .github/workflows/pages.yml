@@ -25,7 +25,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: "24"
+          node-version: "26"
       - id: pages
         uses: actions/configure-pages@v5
       - run: npm run test:long -- test/tools/docs/site_e2e_test.ts

@@ -19,7 +19,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: "24"
+          node-version: "26"
           package-manager-cache: false
       - name: Compare package.json with the tag and the repository
         run: |
@@ -46,7 +46,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: "24"
+          node-version: "26"
           package-manager-cache: false
       - run: npm run build -- "$RUNNER_TEMP/packages"
       - uses: actions/upload-artifact@v5
@@ -84,7 +84,7 @@ jobs:
     steps:
       - uses: actions/setup-node@v6
         with:
-          node-version: "24"
+          node-version: "26"
           registry-url: https://registry.npmjs.org
       - uses: actions/download-artifact@v6
         with:

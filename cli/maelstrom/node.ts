@@ -15,22 +15,21 @@ import { definitionLines } from "../../ui/terminal/wrap.ts";
 export type NamedPrograms = Readonly<Record<string, NamedProgram>>;
 
 export function nodeCommand(named: NamedPrograms = PROGRAMS): Command {
-  return (
-    new Command("node")
-      .description(
-        "Run a node program that communicates over stdin and stdout, for use with 'hearsay test' or Maelstrom.",
-      )
-      .argument(
-        "<program>",
-        "name of a built-in program, or path to a TypeScript or JavaScript module whose default export is the program",
-      )
-      .argument("[args...]", "arguments available to the program as node.args")
-      // Options that follow the program name are passed through to the program.
-      .passThroughOptions()
-      .allowUnknownOption()
-      .addHelpText(
-        "after",
-        `
+  return new Command("node")
+    .description(
+      "Run a node program that communicates over stdin and stdout, for use with 'hearsay test' or Maelstrom.",
+    )
+    .argument(
+      "<program>",
+      "name of a built-in program, or path to a TypeScript or JavaScript module whose default export is the program",
+    )
+    .argument("[args...]", "arguments available to the program as node.args")
+    // Options that follow the program name are passed through to the program.
+    .passThroughOptions()
+    .allowUnknownOption()
+    .addHelpText(
+      "after",
+      `
 Built-in programs, including the Gossip Glomers solutions:
 ${formatProgramList(named)}
 
@@ -53,9 +52,8 @@ A complete node (echo.ts):
 stdout is reserved for messages. Console output goes to stderr.
 Exit codes: 0 stdin closed or shutdown requested; 1 program error; 2 unusable
 arguments, or a module that does not load.`,
-      )
-      .action((program: string, args: string[]) => runNode(program, args, named))
-  );
+    )
+    .action((program: string, args: string[]) => runNode(program, args, named));
 }
 
 function formatProgramList(named: NamedPrograms): string {

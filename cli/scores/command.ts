@@ -47,90 +47,87 @@ interface Flags extends Omit<ScoresOptions, keyof Address | "token" | "keys" | "
 
 export function scoresCommand(): Command {
   const count = integerInRange(1, Number.MAX_SAFE_INTEGER);
-  return (
-    new Command("scores")
-      .description(
-        "Run a leaderboard server that replicates scores by gossip and needs no database.",
+  return new Command("scores")
+    .description("Run a leaderboard server that replicates scores by gossip and needs no database.")
+    .optionsGroup("Common options:")
+    .addOption(idOption("derived from the hostname and address"))
+    .addOption(
+      bindOption(PORT_DEFAULT).default(
+        { host: "localhost", port: PORT_DEFAULT },
+        `localhost:${PORT_DEFAULT}`,
+      ),
+    )
+    // Gossiper's name for --bind.
+    .addOption(
+      new RenamedOption("--addr <address>", "bind", "")
+        .argParser(bindAddress(PORT_DEFAULT))
+        .hideHelp(),
+    )
+    .addOption(peersOption())
+    .addOption(
+      new Option("--merge <rule>", "how to combine a new score with the player's existing score")
+        .choices(SCORE_RULES)
+        .default("last"),
+    )
+    .addOption(
+      dataDirOption("directory in which to persist scores (default: keep scores in memory only)"),
+    )
+    .optionsGroup("Cluster:")
+    .addOption(bootstrapExpectOption())
+    .addOption(advertiseOption())
+    .addOption(clusterOption())
+    .addOption(
+      durationOption(
+        "--gossip-interval",
+        "intervalMs",
+        "time between anti-entropy syncs with a peer",
+        { minMs: 10, maxMs: INTERVAL_MS_MAX, defaultMs: 2000 },
+      ),
+    )
+    .addOption(
+      new Option("--fanout <n>", "number of peers to push each change to")
+        .argParser(integerInRange(1, 100))
+        .default(4),
+    )
+    .optionsGroup("Security and limits:")
+    .addOption(
+      new Option(
+        "--token-file <file>",
+        "file containing the bearer token required for writes; without --key-file, nodes need the same token to join",
+      ).env("HEARSAY_TOKEN_FILE"),
+    )
+    .addOption(keyFileOption())
+    .addOption(new Option("--tls-cert <file>", "serve HTTPS with this certificate (PEM)"))
+    .addOption(new Option("--tls-key <file>", "TLS private key (PEM)"))
+    .addOption(allowedHostsOption())
+    .addOption(
+      new Option(
+        "--cors <origin>",
+        "allow pages from this origin, such as http://localhost:3000, to read and write scores; comma-separated or repeated",
       )
-      .optionsGroup("Common options:")
-      .addOption(idOption("derived from the hostname and address"))
-      .addOption(
-        bindOption(PORT_DEFAULT).default(
-          { host: "localhost", port: PORT_DEFAULT },
-          `localhost:${PORT_DEFAULT}`,
-        ),
-      )
-      // Gossiper's name for --bind.
-      .addOption(
-        new RenamedOption("--addr <address>", "bind", "")
-          .argParser(bindAddress(PORT_DEFAULT))
-          .hideHelp(),
-      )
-      .addOption(peersOption())
-      .addOption(
-        new Option("--merge <rule>", "how to combine a new score with the player's existing score")
-          .choices(SCORE_RULES)
-          .default("last"),
-      )
-      .addOption(
-        dataDirOption("directory in which to persist scores (default: keep scores in memory only)"),
-      )
-      .optionsGroup("Cluster:")
-      .addOption(bootstrapExpectOption())
-      .addOption(advertiseOption())
-      .addOption(clusterOption())
-      .addOption(
-        durationOption(
-          "--gossip-interval",
-          "intervalMs",
-          "time between anti-entropy syncs with a peer",
-          { minMs: 10, maxMs: INTERVAL_MS_MAX, defaultMs: 2000 },
-        ),
-      )
-      .addOption(
-        new Option("--fanout <n>", "number of peers to push each change to")
-          .argParser(integerInRange(1, 100))
-          .default(4),
-      )
-      .optionsGroup("Security and limits:")
-      .addOption(
-        new Option(
-          "--token-file <file>",
-          "file containing the bearer token required for writes; without --key-file, nodes need the same token to join",
-        ).env("HEARSAY_TOKEN_FILE"),
-      )
-      .addOption(keyFileOption())
-      .addOption(new Option("--tls-cert <file>", "serve HTTPS with this certificate (PEM)"))
-      .addOption(new Option("--tls-key <file>", "TLS private key (PEM)"))
-      .addOption(allowedHostsOption())
-      .addOption(
-        new Option(
-          "--cors <origin>",
-          "allow pages from this origin, such as http://localhost:3000, to read and write scores; comma-separated or repeated",
-        )
-          .env("HEARSAY_CORS")
-          .argParser(addOrigins),
-      )
-      .addOption(
-        new Option(
-          "--no-get-updates",
-          "accept score updates only in POST requests, not in GET requests",
-        ),
-      )
-      .addOption(
-        new Option("--players-max <n>", "maximum number of players on the leaderboard")
-          .argParser(count)
-          .default(1_000_000),
-      )
-      .addOption(
-        new Option(
-          "--writes-per-second <n>",
-          "maximum number of writes per second from each client IP address (default: no limit)",
-        ).argParser(count),
-      )
-      .addHelpText(
-        "after",
-        `
+        .env("HEARSAY_CORS")
+        .argParser(addOrigins),
+    )
+    .addOption(
+      new Option(
+        "--no-get-updates",
+        "accept score updates only in POST requests, not in GET requests",
+      ),
+    )
+    .addOption(
+      new Option("--players-max <n>", "maximum number of players on the leaderboard")
+        .argParser(count)
+        .default(1_000_000),
+    )
+    .addOption(
+      new Option(
+        "--writes-per-second <n>",
+        "maximum number of writes per second from each client IP address (default: no limit)",
+      ).argParser(count),
+    )
+    .addHelpText(
+      "after",
+      `
 Examples, each in its own terminal:
   hearsay scores --bind 8081
   hearsay scores --bind 8082 --peers localhost:8081
@@ -139,9 +136,8 @@ Submit scores to one server and read them from the other:
   curl "http://localhost:8081/update?playerId=alice&score=100"
   curl "http://localhost:8081/update" -d playerId=bob -d score=90
   curl "http://localhost:8082/state"`,
-      )
-      .action(runServer)
-  );
+    )
+    .action(runServer);
 }
 
 async function runServer(flags: Flags): Promise<void> {

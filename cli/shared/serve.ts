@@ -22,19 +22,17 @@ export interface PageFlags extends Partial<ListenOptions> {
  */
 export function withPageOptions<T extends Command>(command: T, defaultPort = PAGE_PORT_DEFAULT): T {
   const defaultText = defaultPort === 0 ? "a free port" : `${LOOPBACK}:${defaultPort}`;
-  return (
-    command
-      .addOption(
-        new Option("--bind <address>", "address of the page: HOST:PORT, HOST or PORT")
-          .argParser(bindAddress(defaultPort))
-          .default({ host: LOOPBACK, port: defaultPort }, defaultText)
-          .conflicts(["port", "host"]),
-      )
-      // Maelstrom's names for the two parts of --bind.
-      .addOption(new Option("-p, --port <n>").argParser(integerInRange(0, PORT_MAX)).hideHelp())
-      .addOption(new Option("-b, --host <hostname>").argParser(parseListenHost).hideHelp())
-      .addOption(allowedHostsOption())
-  );
+  return command
+    .addOption(
+      new Option("--bind <address>", "address of the page: HOST:PORT, HOST or PORT")
+        .argParser(bindAddress(defaultPort))
+        .default({ host: LOOPBACK, port: defaultPort }, defaultText)
+        .conflicts(["port", "host"]),
+    )
+    // Maelstrom's names for the two parts of --bind.
+    .addOption(new Option("-p, --port <n>").argParser(integerInRange(0, PORT_MAX)).hideHelp())
+    .addOption(new Option("-b, --host <hostname>").argParser(parseListenHost).hideHelp())
+    .addOption(allowedHostsOption());
 }
 
 export function listenOptionsOf({ bind, port, host, allowedHosts }: PageFlags): ListenOptions {

@@ -10,7 +10,7 @@ import { join } from "node:path";
  * Locks `directory` until the result is disposed. Returns `undefined` if it is already locked.
  */
 export function lockDirectory(directory: string): Disposable | undefined {
-  const { DatabaseSync } = loadSqlite();
+  const { DatabaseSync } = process.getBuiltinModule("node:sqlite");
   const database = new DatabaseSync(join(directory, ".lock"));
   try {
     database.exec("PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE");
@@ -19,16 +19,5 @@ export function lockDirectory(directory: string): Disposable | undefined {
     database.close();
     if (!String(error).includes("locked")) throw error;
     return undefined;
-  }
-}
-
-/** Loads SQLite lazily and suppresses the experimental warning on Node 22. */
-function loadSqlite(): typeof import("node:sqlite") {
-  const emitWarning = Object.getOwnPropertyDescriptor(process, "emitWarning")!;
-  process.emitWarning = () => {};
-  try {
-    return process.getBuiltinModule("node:sqlite");
-  } finally {
-    Object.defineProperty(process, "emitWarning", emitWarning);
   }
 }

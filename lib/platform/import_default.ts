@@ -9,7 +9,6 @@ import Module from "node:module";
 import { dirname, relative, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { runInThisContext } from "node:vm";
-import { isMainThread } from "node:worker_threads";
 
 /** Time limit for locating a syntax error. The process normally ends within 100 ms. */
 const LOCATE_TIMEOUT_MS = 10_000;
@@ -31,9 +30,7 @@ export async function importDefault(path: string): Promise<ImportedDefault> {
   if (found === undefined) return { ok: false, problem: "no such file" };
   if (!found.isFile()) return { ok: false, problem: "not a file" };
   try {
-    const namespace: unknown = needsRequireHooks(file)
-      ? require(file)
-      : await import(pathToFileURL(file).href);
+    const namespace: unknown = await import(pathToFileURL(file).href);
     return { ok: true, value: unwrapExports(namespace)["default"] };
   } catch (error) {
     return {
@@ -61,11 +58,6 @@ export function stripTypes(source: string): string {
 export function isCompiledByLoader(path: string): boolean {
   // oxlint-disable-next-line typescript/no-deprecated
   return TYPESCRIPT.test(path) && ".ts" in require.extensions;
-}
-
-/** Returns whether only `require` reaches a file's loader, as in the workers of Node.js 22. */
-export function needsRequireHooks(path: string): boolean {
-  return !isMainThread && process.version.startsWith("v22.") && isCompiledByLoader(path);
 }
 
 /** Returns the original exports of an ES module, even if it has been compiled to CommonJS. */

@@ -1,5 +1,5 @@
 /**
- * Tests how the `prepare` script selects a Node.js binary. Downloads are faked with shell scripts.
+ * Tests how a clone and the package select a Node.js binary. Downloads are faked with shell scripts.
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -15,7 +15,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { beforeEach, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 
 import { findOnPath } from "../../lib/platform/executable.ts";
 import { tempDirectory } from "../support/hearsay.ts";
@@ -31,6 +31,8 @@ beforeEach(() => {
   for (const tool of ["cp", "gzip", "sleep", "tar"]) {
     symlinkSync(findOnPath(tool, process.env)!, join(root, "path", tool));
   }
+  mkdirSync(join(root, "cli"));
+  writeFileSync(join(root, "cli/main.ts"), "");
   writeFileSync(
     join(root, "old.cjs"),
     'Object.defineProperty(process, "version", { value: "v20.0.0" });',
@@ -54,7 +56,7 @@ function pin(tarball: Buffer): void {
 }
 
 /** Runs the `prepare` script as `npm ci` would, with the Node.js version faked as 20. */
-function prepare(overrides: NodeJS.ProcessEnv = {}) {
+function prepare(overrides: NodeJS.ProcessEnv = {}, script = "bin/prepare.mjs") {
   const env = {
     PATH: `${root}/node_modules/.bin:${root}/path`,
     NODE_OPTIONS: `--require ${root}/old.cjs`,
@@ -62,7 +64,7 @@ function prepare(overrides: NodeJS.ProcessEnv = {}) {
     npm_command: "ci",
     ...overrides,
   };
-  return spawnSync(process.execPath, [join(root, "bin/prepare.mjs")], { env, encoding: "utf8" });
+  return spawnSync(process.execPath, [join(root, script)], { env, encoding: "utf8" });
 }
 
 function linkTarget(): string {
@@ -76,11 +78,11 @@ it("leaves the download to the launcher under npx, which would hide its progress
 });
 
 it("downloads nothing if the installed Node.js version is supported", () => {
-  writeScript("path/node", 'echo v22.18.0; echo "$0"');
+  writeScript("path/node", 'echo v26.1.0; echo "$0"');
   expect(prepare()).toMatchObject({
     status: 0,
     stdout: "",
-    stderr: `Using Node v22.18.0 (system): ${root}/path/node\n`,
+    stderr: `Using Node v26.1.0 (system): ${root}/path/node\n`,
   });
   expect(existsSync(join(root, ".cache"))).toBe(false);
   expect(prepare()).toMatchObject({ status: 0, stderr: "" });
@@ -133,7 +135,39 @@ it("relinks the cached Node.js binary after node_modules is deleted", () => {
 
 it("stops using the downloaded binary once the system's Node.js has been upgraded", () => {
   expect(prepare().status).toBe(0);
-  writeScript("path/node", 'echo v24.2.0; echo "$0"');
+  writeScript("path/node", 'echo v26.1.0; echo "$0"');
   prepare();
   expect(linkTarget()).toBe(join(root, "path/node"));
+});
+
+describe("the installed command", () => {
+  beforeEach(() => rmSync(join(root, "cli"), { recursive: true }));
+  const launch = (env: NodeJS.ProcessEnv = {}) =>
+    prepare({ XDG_CACHE_HOME: join(root, "user"), ...env }, "bin/hearsay.mjs");
+
+  it("downloads Node once, into the user's cache, and says so", () => {
+    const { stdout, stderr } = launch();
+    expect(stderr).toContain(`into ${root}/user/hearsay/node; HEARSAY_DOWNLOAD_NODE=0 prevents`);
+    // The fake Node prints its version and its path.
+    expect(stdout).toContain(`v26.0.0\n${root}/user/hearsay/node/`);
+    expect(launch({ HEARSAY_DOWNLOAD_NODE: "0" })).toMatchObject({ status: 0, stdout, stderr: "" });
+    expect(existsSync(join(root, ".cache"))).toBe(false);
+  });
+
+  it.each([
+    [
+      "0",
+      "Node 26 or newer is required, found v20.0.0; upgrade Node, or unset HEARSAY_DOWNLOAD_NODE to fetch one",
+    ],
+    ["no", 'HEARSAY_DOWNLOAD_NODE must be 1, true, 0 or false, got "no"'],
+  ])("downloads nothing with HEARSAY_DOWNLOAD_NODE=%s", (value, message) => {
+    const stderr = `hearsay: ${message}\n`;
+    expect(launch({ HEARSAY_DOWNLOAD_NODE: value })).toMatchObject({ status: 1, stderr });
+    expect(existsSync(join(root, "user"))).toBe(false);
+  });
+
+  it("says how to choose another cache if it cannot write to the user's", () => {
+    const { status, stderr } = launch({ XDG_CACHE_HOME: join(root, "old.cjs") });
+    expect([status, stderr]).toEqual([1, expect.stringContaining("set XDG_CACHE_HOME")]);
+  });
 });

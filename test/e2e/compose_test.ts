@@ -111,6 +111,7 @@ describe("docker-compose.yml", () => {
       "host",
       "allowed-hosts",
       "download-redis",
+      "no-download-redis",
       "wait",
       "health-bind",
       "keep-results",

@@ -18,6 +18,18 @@ test.for([
     "package, or pass",
   ],
   ["darwin", { allowDownload: false }, "PATH, cache", "valkey`, pass --download-redis"],
+  [
+    "darwin",
+    { env: { ...OPTIONS.env, HEARSAY_DOWNLOAD_REDIS: "0" } },
+    "PATH, cache",
+    "valkey`, pass --download-redis",
+  ],
+  [
+    "win32",
+    { env: { ...OPTIONS.env, HEARSAY_DOWNLOAD_REDIS: "0" }, allowDownload: true },
+    "Docker or Podman",
+    "start Docker, or pass",
+  ],
   ["win32", {}, "Docker or Podman", "start Docker, or pass"],
 ] as const)("on %s with %j, tries %s", async ([platform, options, names, advice]) => {
   vi.spyOn(process, "platform", "get").mockReturnValue(platform);
@@ -46,5 +58,7 @@ test("logs each step once, and its progress every ten seconds", async () => {
     "Starting…",
     "Cannot get Redis from Docker or Podman: no",
   ];
-  expect([lines, vi.getTimerCount()]).toEqual([[...attempt, ...attempt], 0]);
+  const notice =
+    "Found no Redis. Fetching one in a container; HEARSAY_DOWNLOAD_REDIS=0 prevents this.";
+  expect([lines, vi.getTimerCount()]).toEqual([[notice, ...attempt, ...attempt], 0]);
 });

@@ -30,7 +30,7 @@ import { createSelfSignedCertificate } from "../support/certificate.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 import { isAlive } from "../support/processes.ts";
-import { openRedis, redisBinary } from "../support/redis.ts";
+import { openRedis, redisScript } from "../support/redis.ts";
 import { LONG } from "../support/runs.ts";
 
 const OLD_SERVER = "echo Redis server v=6.0.16 sha=00000000:0";
@@ -115,13 +115,8 @@ function writeScript(path: string, body: string): string {
   return path;
 }
 
-function realServer(): string {
-  const { path, libraryPath = "" } = redisBinary();
-  return `LD_LIBRARY_PATH="${libraryPath}" exec "${path}" "$@"`;
-}
-
 /** Returns a conda client that installs the script `server`. */
-function conda(server = realServer()): string {
+function conda(server = redisScript()): string {
   const path = writeScript(join(tempDirectory(), "valkey-server"), server);
   return `until [ "$1" = --prefix ]; do shift; done; mkdir -p "$2/bin"; cp "${path}" "$2/bin"`;
 }
@@ -137,24 +132,29 @@ describe("the order of sources", () => {
   it.each(["micromamba", "mamba", "conda"])("uses %s, and then the cache alone", async (client) => {
     const machine = new Machine({ [client]: conda() });
     expect((await machine.find()).source).toContain("(conda-forge)");
-    expect(machine.lines).toEqual([`Downloading Valkey from conda-forge with ${client}…`]);
+    expect(machine.lines).toEqual([
+      expect.stringContaining(`Fetching one into ${machine.cacheDir}`),
+      `Downloading Valkey from conda-forge with ${client}…`,
+    ]);
     expect((await machine.find({ allowDownload: false })).source).toContain("(cached)");
   });
 
   it("prefers valkey-server on PATH, but skips it if it is too old", async () => {
-    const machine = new Machine({ "valkey-server": OLD_SERVER, "redis-server": realServer() });
+    const machine = new Machine({ "valkey-server": OLD_SERVER, "redis-server": redisScript() });
     expect((await machine.find()).source).toContain("redis-server");
     expect(machine.lines).toEqual(["Cannot get Redis from PATH: Redis 6.0.16 is older than 6.2"]);
   });
 
   it("starts a server that would exit because of a missing locale", async () => {
     vi.stubEnv("LC_ALL", "en_DE.UTF-8");
-    const machine = new Machine({ "redis-server": `[ "$LC_ALL" = C ] || exit 1; ${realServer()}` });
+    const machine = new Machine({
+      "redis-server": `[ "$LC_ALL" = C ] || exit 1; ${redisScript()}`,
+    });
     expect((await machine.find()).private).toBe(true);
   });
 
   it("offers no redis-cli command if there is no client", async () => {
-    const machine = new Machine({ "redis-server": realServer(), sh: 'exec sh "$@"' });
+    const machine = new Machine({ "redis-server": redisScript(), sh: 'exec sh "$@"' });
     vi.stubEnv("PATH", machine.bin);
     expect((await machine.find()).access).toMatchObject({ cliCommand: undefined });
   });
@@ -216,7 +216,7 @@ describe("the order of sources", () => {
   it("reports the output of a container that cannot start", async () => {
     const machine = new Machine({ docker: 'echo no space; [ "$1" = ps ] || [ "$1" = pull ]' });
     expect(await machine.failure()).toContain("private Redis server: no space");
-    expect(machine.lines.slice(0, 2)).toEqual([
+    expect(machine.lines.slice(1, 3)).toEqual([
       "Starting Redis with docker…",
       `Downloading ${REDIS_IMAGE}…`,
     ]);
@@ -226,14 +226,14 @@ describe("the order of sources", () => {
     const slow = `for i in $(seq 25); do echo .; sleep 0.1; done; ${conda()}`;
     const machine = new Machine({ mamba: HANG, conda: slow }, { HEARSAY_DOWNLOAD_TIMEOUT: "2s" });
     await machine.find();
-    expect(machine.lines[1]).toContain("mamba made no progress for 2");
+    expect(machine.lines[2]).toContain("mamba made no progress for 2");
     const pid = Number(readFileSync(join(machine.bin, "mamba.pid"), "utf8"));
     await eventually(() => !isAlive(pid));
   });
 
   it("starts a container with one command that needs no Compose file", async () => {
     // This engine runs the container's command directly, on loopback.
-    const { bin } = new Machine({ "redis-server": realServer() });
+    const { bin } = new Machine({ "redis-server": redisScript() });
     const machine = new Machine({
       podman: `[ "$1" = run ] || exit 0; echo "$@" >"$0.args"
         until [ "$1" = -c ]; do shift; done; PATH="${bin}:$PATH" exec sh "$@" --bind 127.0.0.1`,
@@ -284,7 +284,7 @@ describe("the source release", () => {
   it("unpacks, builds and installs an archive that has the expected hash", async () => {
     const cwd = tempDirectory();
     const name = `valkey-${VALKEY.version}`;
-    writeScript(join(cwd, name, "src/source"), realServer());
+    writeScript(join(cwd, name, "src/source"), redisScript());
     execFileSync("tar", ["-czf", "archive", name], { cwd });
     const archive = readFileSync(join(cwd, "archive"));
     const sha256 = createHash("sha256").update(archive).digest("hex");

@@ -73,3 +73,9 @@ function sharedRedis(): { url: string; binary: RedisBinary | undefined } {
   if (shared.kind === "missing") throw new Error(shared.message);
   return shared;
 }
+
+/** Returns a shell command that runs that executable with the arguments of its script. */
+export function redisScript(): string {
+  const { path, libraryPath = "" } = redisBinary();
+  return `LD_LIBRARY_PATH="${libraryPath}" exec "${path}" "$@"`;
+}

@@ -2,7 +2,7 @@
 name: three-servers
 
 x-server: &server
-  image: node:26.12.0-trixie-slim
+  image: node:26.15.1-trixie-slim
   command: ["node", "server.mjs"]
   working_dir: /app
   volumes: [".:/app:ro"]

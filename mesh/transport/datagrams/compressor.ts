@@ -8,7 +8,7 @@ import * as zlib from "node:zlib";
 // npm only warns about an unsupported Node.js version. A named import would fail there with a
 // SyntaxError that does not mention the version.
 if (!("zstdCompressSync" in (zlib as object)))
-  throw new Error("cannot load the mesh: Node 22.18 or newer is required; upgrade Node");
+  throw new Error("cannot load the mesh: Node 26 or newer is required; upgrade Node");
 
 /** zstd level 1 is about ten times faster than deflate and produces smaller output. */
 const ZSTD_OPTIONS = { params: { [zlib.constants.ZSTD_c_compressionLevel]: 1 } };

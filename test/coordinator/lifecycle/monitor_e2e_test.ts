@@ -5,6 +5,7 @@
  */
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 
+import { ownRelease } from "../../../coordinator/host/release.ts";
 import { type MonitorSources, RunMonitor } from "../../../coordinator/lifecycle/monitor.ts";
 import { Termination } from "../../../coordinator/lifecycle/termination.ts";
 import { STOPPED } from "../../../coordinator/results/run_result.ts";
@@ -107,6 +108,21 @@ async function setUp(settings: Partial<RunConfig> = {}, idleTimeoutMs?: number) 
 }
 
 describe("polling", () => {
+  test("counts no measurement of another release's host, and fails a run that it has won", async () => {
+    const { poll, redis, keys, monitor, seen, ended } = await setUp();
+    // The clock stands still, so only the start of a process makes the monitor look at the hosts.
+    await redis.hset(keys.hosts, "a", JSON.stringify({ name: "mars", capacity: 2, beat: 1 }));
+    await poll(
+      0,
+      { kind: "started", robot: r1, generation: 1 },
+      { kind: "measured", robot: r1, generation: 1, batch: 1 },
+      WRITTEN,
+    );
+    await ended;
+    expect(seen.map(({ kind }) => kind)).toEqual(["started", "written"]);
+    expect(reasonOf(monitor.outcome)).toMatch(/^host mars has hearsay 0\.1\.0 /);
+  });
+
   test.for(["running", undefined])("passes events on while the state is %s", async (state) => {
     const { poll, failRedis, update, seen, monitor } = await setUp();
     if (state === undefined) failRedis();
@@ -167,7 +183,7 @@ describe("supervision", () => {
     "a host with %j leaves %j unattended until it falls silent",
     async ([host, unattended]) => {
       const { poll, redis, keys, diagnose } = await setUp();
-      await redis.hset(keys.hosts, "a", JSON.stringify({ ...host, beat: 1 }));
+      await redis.hset(keys.hosts, "a", JSON.stringify({ ...ownRelease(), ...host, beat: 1 }));
       await poll(2000);
       expect(diagnose.mock.lastCall![0]).toMatchObject({
         unattended,
@@ -184,7 +200,7 @@ describe("supervision", () => {
 
   test("finds failed robots, a paused start queue and an unreported claim", async () => {
     const { poll, store, redis, keys, diagnose } = await setUp();
-    await redis.hset(keys.hosts, "a", JSON.stringify({ capacity: 2, beat: 1 }));
+    await redis.hset(keys.hosts, "a", JSON.stringify({ ...ownRelease(), capacity: 2, beat: 1 }));
     await redis.hset(`${keys.startQueue}:meta`, "paused", 1);
     await store.roster.set(r2, { host: "a", pid: 1, generation: 1, state: "failed" });
     await claimWinner(store, { claimant: r1, generation: 1, digest: "ab" });

@@ -9,7 +9,7 @@ import { byTier, NIGHTLY, runs, seeds } from "../../support/runs.ts";
 /** Allows for V8's optimized code. A run that stayed reachable would hold over 1 MB. */
 const GROWTH_BYTES_MAX = 10_000_000;
 
-for (const [rows, tier] of byTier(["current"], [], ["22.18.0", "24"]))
+for (const [rows, tier] of byTier(["current"], [], ["26.0.0"]))
   describe.each(rows)("on Node %s", tier, (version) => {
     const nodeDirectory = useNode(version);
 

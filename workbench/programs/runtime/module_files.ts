@@ -168,7 +168,6 @@ function toJavaScript(
     const code = loadAsModule(path);
     if (isCompiled(code)) return [code, type];
   }
-  // Node.js 22 has no synchronous access to most hooks for ES modules, so they come here too.
   const code = loadAsCommonJs(path);
   return isCompiled(code) ? [code, undefined] : [stripTypes(source), type];
 }

@@ -10,7 +10,6 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import {
   isCompiledByLoader,
   loaderAdvice,
-  needsRequireHooks,
   unwrapExports,
 } from "../../../lib/platform/import_default.ts";
 import { diskPath } from "../../cluster/simulated_directories.ts";
@@ -100,14 +99,7 @@ class Loader {
   }
 
   async import(specifier: string, parentUrl: string, type: unknown, isMain = false) {
-    const url = this.#resolve(specifier, parentUrl, () => {
-      try {
-        return resolveImport(specifier, parentUrl);
-      } catch (error) {
-        if (!needsRequireHooks(parentUrl)) throw error;
-        return pathToFileURL(resolveRequire(specifier, parentUrl)).href;
-      }
-    });
+    const url = this.#resolve(specifier, parentUrl, () => resolveImport(specifier, parentUrl));
     if (isMain) this.#mainUrl = url;
     const instance = this.#link(url, type ?? impliedType(url, parentUrl));
     // Only a CommonJS entry point runs outside a microtask, which decides when `nextTick` fires.

@@ -181,7 +181,6 @@ function refuseEscapes(patches: Patches): void {
   patches.refuse(workerThreads, "worker_threads", ["Worker", "MessageChannel", "BroadcastChannel"]);
   patches.refuse(workerThreads, "worker_threads", ["setEnvironmentData", "postMessageToThread"]);
   patches.refuse(globalThis, "globalThis", ["MessageChannel", "BroadcastChannel"]);
-  // These two exist from Node.js 24 and 25 on.
   const { locks = {} } = navigator as { locks?: object };
   patches.refuse(locks, "navigator.locks", ["request"], "all hosts share the locks");
   const { Storage } = globalThis as { Storage?: { prototype: object } };
