@@ -62,8 +62,8 @@ describe("varint encoding", () => {
     }
   });
 
-  test("numberBytes() matches the encoded length", () => {
-    fc.assert(
+  test("numberBytes() matches the encoded length", async () => {
+    await fc.assert(
       fc.property(numbers, (value) => {
         expect(new ByteWriter().number(value).length).toBe(numberBytes(value));
       }),
@@ -98,8 +98,8 @@ describe("varint encoding", () => {
     }
   });
 
-  test("given random bytes, accepts only canonical varint encodings", () => {
-    fc.assert(
+  test("given random bytes, accepts only canonical varint encodings", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 9 }), (bytes) => {
         const reader = new ByteReader(bytes);
         const value = reader.number();
@@ -119,8 +119,8 @@ function isCanonical(bytes: Uint8Array): boolean {
   return reader.end && equalBytes(new ByteWriter().number(value).finish(), bytes);
 }
 
-test("round-trips any sequence of fields with no bytes left over", () => {
-  fc.assert(
+test("round-trips any sequence of fields with no bytes left over", async () => {
+  await fc.assert(
     fc.property(fc.array(parts), fc.nat(4), (list, expectedBytes) => {
       const writer = new ByteWriter(expectedBytes);
       for (const part of list) {
@@ -195,9 +195,9 @@ test("count() fails if too few bytes remain for the declared number of items", (
   expect([reader.count(3), reader.ok]).toEqual([0, false]);
 });
 
-test("never throws or reads past the end on random input", () => {
+test("never throws or reads past the end on random input", async () => {
   const reads = fc.array(fc.constantFrom("number", "count", "bytes", "text", "fixed"));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 30 }), reads, (bytes, kinds) => {
       const reader = new ByteReader(bytes);
       for (const kind of kinds) reader[kind]();
@@ -219,9 +219,9 @@ test("ByteReader returns views of its input, whereas ByteWriter.finish() returns
   expect(written.buffer.byteLength).toBe(1);
 });
 
-test("orders byte arrays the same way as Buffer.compare", () => {
+test("orders byte arrays the same way as Buffer.compare", async () => {
   const bytes = fc.uint8Array({ max: 2, maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, bytes, (a, b) => {
       const order = Buffer.compare(a, b);
       expect(Math.sign(compareBytes(a, b))).toBe(order);
@@ -231,9 +231,9 @@ test("orders byte arrays the same way as Buffer.compare", () => {
   );
 });
 
-test("encodes text of any length like Buffer, wherever its first non-ASCII character is", () => {
+test("encodes text of any length like Buffer, wherever its first non-ASCII character is", async () => {
   const ascii = fc.string({ maxLength: 200, size: "max" });
-  fc.assert(
+  await fc.assert(
     fc.property(ascii, fc.constantFrom("", "é", "😀!"), (start, end) => {
       const text = start + end;
       expect(hex(utf8(text))).toBe(hex(Buffer.from(text)));

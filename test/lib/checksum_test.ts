@@ -20,9 +20,9 @@ test("matches zlib's CRC-32 for every input length up to BYTES_MAX", () => {
   }
 });
 
-test("agrees with zlib on random bytes, including subarrays and Buffers", () => {
+test("agrees with zlib on random bytes, including subarrays and Buffers", async () => {
   const inputs = [fc.uint8Array({ maxLength: BYTES_MAX }), fc.nat(), fc.nat(16)] as const;
-  fc.assert(
+  await fc.assert(
     fc.property(...inputs, (bytes, cut, offset) => {
       const end = cut % (bytes.length + 1);
       const backing = new Uint8Array(offset + bytes.length);

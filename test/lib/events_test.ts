@@ -80,8 +80,8 @@ test("lists further messages in further events, up to the limit of detailed even
   expect(sizes).toEqual(["16 of 16", "16 of 16", "16 of 68"]);
 });
 
-test("round-trips the indexes of traced words in at most 2 KiB, and counts the others", () => {
-  fc.assert(
+test("round-trips the indexes of traced words in at most 2 KiB, and counts the others", async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.nat(20_000)), (unsorted) => {
       const indexes = unsorted.toSorted((a, b) => a - b);
       const bytes = encodeEvent({ kind: "merged", robot: "r1", learned: toWordSet(indexes) }, 0);
@@ -152,7 +152,7 @@ test("returns requeued events unchanged and ahead of newer events", () => {
   ]);
 });
 
-test("never loses or double-counts events across any sequence of drains and requeues", () => {
+test("never loses or double-counts events across any sequence of drains and requeues", async () => {
   const steps = fc.array(
     fc.oneof(
       fc.record({
@@ -164,7 +164,7 @@ test("never loses or double-counts events across any sequence of drains and requ
       fc.constantFrom("drain" as const, "requeue" as const),
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (list) => {
       const events = buffer();
       const expected = new Map<string, number>();
@@ -241,14 +241,14 @@ test("decodes every known event kind and rejects unknown kinds", () => {
   }
 });
 
-test("never throws when decoding random or mutated bytes", () => {
+test("never throws when decoding random or mutated bytes", async () => {
   const valid = encodeEvent({ kind: "sent", robot: "r1", violation: { what: "x" } }, 0);
   const changed = fc.tuple(fc.nat(), fc.nat(255)).map(([at, value]) => {
     const bytes = Uint8Array.from(valid);
     bytes[at % bytes.length] = value;
     return bytes;
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array({ maxLength: 100 }), changed), (bytes) => {
       const event = decodeEvent(bytes, 0);
       expect(event === undefined || isEventKind(event.kind)).toBe(true);

@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 
 import { generationName, nodeOf } from "../../lib/generation_name.ts";
 
-test("generation names contain the node ID and sort by generation", () => {
+test("generation names contain the node ID and sort by generation", async () => {
   const ids = fc.stringMatching(/^[a-z0-9._]{1,8}$/);
-  fc.assert(
+  await fc.assert(
     fc.property(ids, fc.maxSafeNat(), fc.maxSafeNat(), (id, generation, other) => {
       const name = generationName({ id, generation });
       expect(nodeOf(name)).toBe(id);

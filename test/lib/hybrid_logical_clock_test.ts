@@ -67,8 +67,8 @@ describe("HybridLogicalClock", () => {
     expect(() => clock.next(0)).toThrow(RangeError);
   });
 
-  test("issues strictly increasing timestamps for any sequence of wall times", () => {
-    fc.assert(
+  test("issues strictly increasing timestamps for any sequence of wall times", async () => {
+    await fc.assert(
       fc.property(fc.array(times), (list) => {
         const clock = new HybridLogicalClock("a");
         let last: HlcTimestamp | undefined;
@@ -90,11 +90,11 @@ describe("HybridLogicalClock", () => {
     expect(clock.next(6)).toEqual({ era: 0, wallMs: 6, counter: 0, node: "a" });
   });
 
-  test("issues increasing timestamps that stay within a minute of wall time", () => {
+  test("issues increasing timestamps that stay within a minute of wall time", async () => {
     const steps = fc.array(
       fc.record({ nowMs: times, observes: fc.option(stamps, { nil: undefined }) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (list) => {
         const clock = new HybridLogicalClock("a");
         let last: HlcTimestamp = { era: 0, wallMs: 0, counter: 0, node: "" };
@@ -145,7 +145,7 @@ describe("HybridLogicalClock", () => {
   });
 });
 
-test("preserves causal order under arbitrary clock skew", () => {
+test("preserves causal order under arbitrary clock skew", async () => {
   const skew = fc.oneof(fc.nat(30_000), fc.nat(1e10));
   const skews = fc.tuple(skew, skew, skew);
   const steps = fc.array(
@@ -155,7 +155,7 @@ test("preserves causal order under arbitrary clock skew", () => {
       afterMs: fc.nat(100),
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(skews, steps, (skewMs, list) => {
       const nodes = ["a", "b", "c"].map((name) => ({
         hybrid: new HybridLogicalClock(name),
@@ -194,7 +194,7 @@ test("preserves causal order under arbitrary clock skew", () => {
 });
 
 describe("HlcTimestamp", () => {
-  test("orders timestamps by era, then wallMs, counter and node", () => {
+  test("orders timestamps by era, then wallMs, counter and node", async () => {
     const ascending: HlcTimestamp[] = [
       { era: 0, wallMs: 0, counter: 9, node: "z" },
       { era: 0, wallMs: 1, counter: 0, node: "a" },
@@ -208,7 +208,7 @@ describe("HlcTimestamp", () => {
         expect(Math.sign(compareStamps(a, b))).toBe(Math.sign(i - j));
       }
     }
-    fc.assert(
+    await fc.assert(
       fc.property(stamps, stamps, stamps, (a, b, c) => {
         expect(Math.sign(compareStamps(a, b))).toBe(0 - Math.sign(compareStamps(b, a)));
         expect(compareStamps(a, b) === 0).toBe(hex(encode(a)) === hex(encode(b)));

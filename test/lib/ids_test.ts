@@ -27,9 +27,9 @@ test.each(["", "-1", "r 1", "r1\n", "é", "r{1}", "r:1", `${LONGEST_NAME}x`])(
   },
 );
 
-test("message IDs can be parsed unambiguously", () => {
+test("message IDs can be parsed unambiguously", async () => {
   const anyName = fc.stringMatching(/^[A-Za-z0-9_.][A-Za-z0-9_.-]{0,7}$/);
-  fc.assert(
+  await fc.assert(
     fc.property(anyName, fc.nat(), fc.nat(), (name, generation, seq) => {
       const id = messageId({ from: robotId(name), generation, seq });
       const [, from, ...numbers] = /^(.*)-(\d+)-(\d+)$/.exec(id)!;

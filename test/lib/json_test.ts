@@ -42,8 +42,8 @@ const plain = fc.object({
 });
 
 describe("JSON integers", () => {
-  it("round-trips integers without losing precision", () => {
-    fc.assert(
+  it("round-trips integers without losing precision", async () => {
+    await fc.assert(
       fc.property(anyIntegerLiteral, (text) => {
         expect(stringifyJson(parseJson(text))).toBe(text);
         expect(stringifyJson(parseJson(`{"id":[${text}]}`))).toBe(`{"id":[${text}]}`);
@@ -51,8 +51,8 @@ describe("JSON integers", () => {
     );
   });
 
-  it("parses integers into values that can be compared with ===", () => {
-    fc.assert(
+  it("parses integers into values that can be compared with ===", async () => {
+    await fc.assert(
       fc.property(anyIntegerLiteral, anyIntegerLiteral, (a, b) => {
         expect(parseJson(a) === parseJson(b)).toBe(a === b);
         expect(parseJson(a)).toBe(parseJson(a));
@@ -60,8 +60,8 @@ describe("JSON integers", () => {
     );
   });
 
-  it("successor() adds 1 without losing precision at the safe integer boundary", () => {
-    fc.assert(
+  it("successor() adds 1 without losing precision at the safe integer boundary", async () => {
+    await fc.assert(
       fc.property(anyIntegerLiteral, (text) => {
         const next = successor(parseJson(text) as number | bigint);
         expect(stringifyJson(next)).toBe(String(BigInt(text) + 1n));
@@ -97,8 +97,8 @@ describe("JSON numbers with a fraction or exponent", () => {
 });
 
 describe("compatibility with native JSON", () => {
-  it("round-trips any parsed value", () => {
-    fc.assert(
+  it("round-trips any parsed value", async () => {
+    await fc.assert(
       fc.property(anyJsonText, (text) => {
         const value = parseJson(text);
         expect(parseJson(stringifyJson(value))).toEqual(value);
@@ -107,16 +107,16 @@ describe("compatibility with native JSON", () => {
     );
   });
 
-  it("produces the same output as JSON.stringify for ordinary values", () => {
-    fc.assert(
+  it("produces the same output as JSON.stringify for ordinary values", async () => {
+    await fc.assert(
       fc.property(plain, fc.nat(3), (value, indent) => {
         expect(stringifyJson(value, indent)).toBe(JSON.stringify(value, undefined, indent));
       }),
     );
   });
 
-  it("throws the same errors as JSON.parse", () => {
-    fc.assert(
+  it("throws the same errors as JSON.parse", async () => {
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         expect(outcomeOf(() => parseJson(text))).toEqual(outcomeOf(() => JSON.parse(text)));
       }),

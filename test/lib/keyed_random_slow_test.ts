@@ -40,9 +40,9 @@ function binOfPair(a: number, b: number): number {
   return Math.floor(a * BIN_COUNT) * BIN_COUNT + Math.floor(b * BIN_COUNT);
 }
 
-test("gives each key an independent random sequence", () => {
+test("gives each key an independent random sequence", async () => {
   const anyOtherDraws = fc.array(fc.tuple(anyKey, fc.nat(3)), { maxLength: 10 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), anyKey, anyOtherDraws, (seed, key, otherDraws) => {
       const expected = drawNumbers(new KeyedRandom(seed), key, 5);
       const draws = new KeyedRandom(seed);
@@ -97,8 +97,8 @@ test("omitted key parts default to zero", () => {
   expect(new Set(firsts).size).toBe(1);
 });
 
-test("returns different numbers when the seed or any part of the key changes", () => {
-  fc.assert(
+test("returns different numbers when the seed or any part of the key changes", async () => {
+  await fc.assert(
     fc.property(fc.string(), anyKey, fc.nat(3), int32, (seed, key, position, other) => {
       fc.pre(key[position] !== other);
       const draws = new KeyedRandom(seed);
@@ -121,8 +121,8 @@ test("returns different numbers when the seed or any part of the key changes", (
   expect(new Set(orders.map((key) => drawNumbers(draws, key, 1)[0])).size).toBe(orders.length);
 });
 
-test("returns numbers in [0, 1) with 32-bit resolution", () => {
-  fc.assert(
+test("returns numbers in [0, 1) with 32-bit resolution", async () => {
+  await fc.assert(
     fc.property(fc.string(), anyKey, (seed, key) => {
       for (const number of drawNumbers(new KeyedRandom(seed), key, 20)) {
         expect(number).toBeGreaterThanOrEqual(0);

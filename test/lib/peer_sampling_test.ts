@@ -8,8 +8,8 @@ import { expect, test } from "vitest";
 import { samplePeers } from "../../lib/peer_sampling.ts";
 import { seededRandom } from "../../lib/random.ts";
 
-test("samples min(count, fanout) distinct peer indexes", () => {
-  fc.assert(
+test("samples min(count, fanout) distinct peer indexes", async () => {
+  await fc.assert(
     fc.property(fc.nat(5), fc.nat(8), fc.string(), (count, fanout, seed) => {
       const drawn = samplePeers(count, fanout, seededRandom(seed));
       expect(drawn).toHaveLength(Math.min(count, fanout));

@@ -9,8 +9,8 @@ import { randomBelow, seededRandom, shuffle } from "../../lib/random.ts";
 
 const BINS = { length: 16 };
 
-test("produces the same numbers for the same seed, all in [0, 1)", () => {
-  fc.assert(
+test("produces the same numbers for the same seed, all in [0, 1)", async () => {
+  await fc.assert(
     fc.property(fc.string(), (seed) => {
       const one = seededRandom(seed);
       const two = seededRandom(seed);
@@ -74,8 +74,8 @@ test("randomBelow() returns every integer in [0, bound) and no others", () => {
   expect(randomBelow(() => 1 - 2 ** -53, 7)).toBe(6);
 });
 
-test("shuffle() permutes the array in place", () => {
-  fc.assert(
+test("shuffle() permutes the array in place", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(9)), fc.string(), (items, seed) => {
       const before = [...items].sort((a, b) => a - b);
       expect(shuffle(items, seededRandom(seed))).toBe(items);

@@ -96,16 +96,16 @@ describe("merge and compare", () => {
     expect(tried).toBe(27 ** 3);
   });
 
-  test("satisfy the semilattice laws for random vectors", () => {
-    fc.assert(
+  test("satisfy the semilattice laws for random vectors", async () => {
+    await fc.assert(
       fc.property(vectors, vectors, vectors, (a, b, c) => {
         expect(() => assertLatticeLaws(a, b, c)).not.toThrow();
       }),
     );
   });
 
-  test("mergeVersions() returns the pointwise maximum", () => {
-    fc.assert(
+  test("mergeVersions() returns the pointwise maximum", async () => {
+    await fc.assert(
       fc.property(vectors, vectors, (a, b) => {
         const before = [hex(encode(a)), hex(encode(b))];
         for (const origin of [...a.keys(), ...b.keys(), "another"]) {
@@ -139,8 +139,8 @@ describe("version vector encoding", () => {
     expect(hex(encode(new Map()))).toBe("00");
   });
 
-  test("round-trips any vector", () => {
-    fc.assert(
+  test("round-trips any vector", async () => {
+    await fc.assert(
       fc.property(vectors, (vector) => {
         expect(read(encode(vector))).toEqual(vector);
       }),

@@ -46,8 +46,8 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
   describe(`CRDT laws for ${type.name}`, () => {
     const seeds = fc.integer();
 
-    test("join is commutative, associative and idempotent", () => {
-      fc.assert(
+    test("join is commutative, associative and idempotent", async () => {
+      await fc.assert(
         fc.property(histories(type), (history) => {
           const { states } = Group.after(type, history);
           const [a, b, c = a] = states.map(encodeState) as [Uint8Array, Uint8Array, Uint8Array?];
@@ -59,8 +59,8 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("fully synced replicas are equal after any sequence of operations", () => {
-      fc.assert(
+    test("fully synced replicas are equal after any sequence of operations", async () => {
+      await fc.assert(
         fc.property(histories(type), seeds, (history, seed) => {
           const group = Group.after(type, history);
           const entries = group.allEntries();
@@ -80,8 +80,8 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("the encoding and digest are independent of entry order and duplication", () => {
-      fc.assert(
+    test("the encoding and digest are independent of entry order and duplication", async () => {
+      await fc.assert(
         fc.property(histories(type), seeds, (history, seed) => {
           const group = Group.after(type, history);
           const entries = group.allEntries();
@@ -100,8 +100,8 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("check() predicts the result of join(), and only new entries change the state", () => {
-      fc.assert(
+    test("check() predicts the result of join(), and only new entries change the state", async () => {
+      await fc.assert(
         fc.property(histories(type), histories(type, 10), seeds, (history, other, seed) => {
           const group = Group.after(type, history);
           const random = seededRandom(`${seed}`);
@@ -128,8 +128,8 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("state survives an encode/decode round trip", () => {
-      fc.assert(
+    test("state survives an encode/decode round trip", async () => {
+      await fc.assert(
         fc.property(histories(type), (history) => {
           for (const state of Group.after(type, history).states) {
             const encoded = encodeState(state);
@@ -143,8 +143,8 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("a watcher is notified only of changes made after it was added", () => {
-      fc.assert(
+    test("a watcher is notified only of changes made after it was added", async () => {
+      await fc.assert(
         fc.property(histories(type), seeds, (history, seed) => {
           const group = Group.after(type, history);
           const state = group.states[0]!;
@@ -161,8 +161,8 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("a corrupted or truncated entry is rejected unless it happens to be a valid encoding", () => {
-      fc.assert(
+    test("a corrupted or truncated entry is rejected unless it happens to be a valid encoding", async () => {
+      await fc.assert(
         fc.property(histories(type, 8), seeds, (history, seed) => {
           const entries = shuffled(Group.after(type, history).allEntries(), seed).slice(0, 2);
           for (const entry of entries) {
@@ -176,9 +176,9 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("random bytes are rejected unless they form a canonical encoding", () => {
+    test("random bytes are rejected unless they form a canonical encoding", async () => {
       const bytes = fc.uint8Array({ maxLength: 40 });
-      fc.assert(
+      await fc.assert(
         fc.property(bytes, (entry) => {
           expect(isRejectedOrCanonical(type, entry)).toBe(true);
         }),
@@ -186,8 +186,8 @@ export function testCrdtLaws<S extends Entries>(type: TypeUnderTest<S>): void {
       );
     });
 
-    test("a replica remains valid and writable after receiving corrupted entries", () => {
-      fc.assert(
+    test("a replica remains valid and writable after receiving corrupted entries", async () => {
+      await fc.assert(
         fc.property(histories(type, 10), seeds, (history, seed) => {
           const group = Group.after(type, history);
           const state = group.states[0]!;

@@ -164,11 +164,11 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
   });
 
   describe("with different states", () => {
-    test("converges in one exchange when the message size and burst limits are high", () => {
+    test("converges in one exchange when the message size and burst limits are high", async () => {
       const few = fc.nat(40);
       const many = fc.nat(500);
       const anySizes = fc.record({ both: fc.oneof(few, fc.nat(3000)), a: many, b: many });
-      fc.assert(
+      await fc.assert(
         fc.property(anySizes, fc.boolean(), (sizes, aBegins) => {
           const [a, b] = pairOf(sizes);
           const sessions = [
@@ -220,14 +220,14 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       expect(syncUntilEqual(pairOf(sizes), NARROW, 40)).toBeLessThan(40);
     });
 
-    test("converges despite message loss, duplication and reordering", () => {
+    test("converges despite message loss, duplication and reordering", async () => {
       const anyLink = fc.record({ seed: fc.nat(), loss: fc.nat(30), other: fc.nat(40) });
       const anyLimits = fc.record({
         messageBytesMax: fc.integer({ min: 512, max: 3000 }),
         burstMessagesMax: fc.integer({ min: 1, max: 16 }),
       });
       const anySizes = fc.record({ both: fc.nat(1000), a: fc.nat(100), b: fc.nat(100) });
-      fc.assert(
+      await fc.assert(
         fc.property(anyLink, anyLimits, anySizes, ({ seed, loss, other }, limits, sizes) => {
           const random = seededRandom(`${seed}`);
           const rate = other / 100;
@@ -271,14 +271,14 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
   describe("with a malicious peer", () => {
     const sizes = { both: 400, a: 40, b: 50 };
 
-    test("random messages cause no exception and no oversized reply", () => {
+    test("random messages cause no exception and no oversized reply", async () => {
       const [a] = pairOf(sizes);
       const session = strategy.createSession(a, NARROW);
       const anyKind = fc.nat({ max: FIRST_STRATEGY_KIND + 4 });
       const anyMessage = fc
         .tuple(anyKind, fc.uint8Array({ maxLength: NARROW.messageBytesMax + 1 }))
         .map(([kind, rest]) => Uint8Array.from([STRATEGY_CODES[strategy.name], kind, ...rest]));
-      fc.assert(
+      await fc.assert(
         fc.property(fc.oneof(anyMessage, fc.uint8Array()), (message) => {
           expect(["accepted", "refused"]).toContain(receiveAndCheck(a, session, message));
         }),
@@ -302,9 +302,9 @@ export function testRangeHashStrategy(strategy: Strategy, hopsMax: number): void
       expect(refusals).toBeGreaterThan(messages.length);
     });
 
-    test("handles a bit flip without throwing or sending an oversized reply", () => {
+    test("handles a bit flip without throwing or sending an oversized reply", async () => {
       const messages = captureMessages(sizes);
-      fc.assert(
+      await fc.assert(
         fc.property(fc.nat(messages.length - 1), fc.nat(4095), (which, bit) => {
           const [a] = pairOf(sizes);
           const flipped = Uint8Array.from(messages[which]!);

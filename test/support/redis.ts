@@ -74,7 +74,7 @@ function sharedRedis(): { url: string; binary: RedisBinary | undefined } {
   return shared;
 }
 
-/** Returns a shell command that runs that executable with the arguments of its script. */
+/** Returns a shell command that runs the Redis executable with the arguments of its script. */
 export function redisScript(): string {
   const { path, libraryPath = "" } = redisBinary();
   return `LD_LIBRARY_PATH="${libraryPath}" exec "${path}" "$@"`;

@@ -7,9 +7,9 @@ import { trial } from "../../workbench/maelstrom/parts/trial.ts";
 import { startInitializedNode } from "../../workbench/node/fixture.ts";
 
 describe("echo", () => {
-  it("echoes any JSON value", () => {
+  it("echoes any JSON value", async () => {
     const node = startInitializedNode(echo);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         const payload: unknown = JSON.parse(JSON.stringify(value));
         node.receive({ type: "echo", msg_id: 7, echo: payload });

@@ -104,7 +104,7 @@ async function addMany(counter: LocalCount, count: number, isKilled: boolean): P
 describe("LocalCount", () => {
   it("counts each acknowledged addition once despite restarts and network faults", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.nat(), fc.constantFrom(0, 0.2, 0.5), async (seed, faultRate) => {
+      fc.property(fc.nat(), fc.constantFrom(0, 0.2, 0.5), async (seed, faultRate) => {
         const world = new World(seed, faultRate);
         let acknowledged = 0;
         let requested = 0;

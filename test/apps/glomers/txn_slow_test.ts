@@ -93,8 +93,8 @@ function createReplicas() {
 
 describe("transaction replication", () => {
   // Each transaction writes the same new value to x and y, and sometimes to a unique key.
-  it("transactions become visible atomically and replicas converge", () => {
-    fc.assert(
+  it("transactions become visible atomically and replicas converge", async () => {
+    await fc.assert(
       fc.property(fc.nat(), (seed) => {
         const random = seededRandom(String(seed));
         const all = createReplicas();
@@ -158,8 +158,8 @@ describe("transaction replication", () => {
     );
   });
 
-  it("orders a write after all locally known writes despite clock skew", () => {
-    fc.assert(
+  it("orders a write after all locally known writes despite clock skew", async () => {
+    await fc.assert(
       fc.property(fc.nat(100_000), fc.nat(50_000), (firstMs, laterMs) => {
         const [a, b] = createReplicas() as [
           ReturnType<typeof createReplicas>[0],

@@ -19,8 +19,8 @@ function sum(numbers: Iterable<number>): number {
   return total;
 }
 
-test("assigns as many robots as the hosts have capacity for", () => {
-  fc.assert(
+test("assigns as many robots as the hosts have capacity for", async () => {
+  await fc.assert(
     fc.property(hosts, robots, (list, count) => {
       const shares = fairShares(list, count);
       expect(sum(shares.values())).toBe(Math.min(count, sum(list.map((host) => host.capacity))));
@@ -33,8 +33,8 @@ test("assigns as many robots as the hosts have capacity for", () => {
   );
 });
 
-test("distributes robots evenly when no host is at capacity", () => {
-  fc.assert(
+test("distributes robots evenly when no host is at capacity", async () => {
+  await fc.assert(
     fc.property(hosts, robots, (list, count) => {
       fc.pre(list.length > 0);
       const unlimited = list.map(({ id }) => ({ id, capacity: 1000 }));
@@ -44,8 +44,8 @@ test("distributes robots evenly when no host is at capacity", () => {
   );
 });
 
-test("divides robots evenly among hosts, except for hosts that are at capacity", () => {
-  fc.assert(
+test("divides robots evenly among hosts, except for hosts that are at capacity", async () => {
+  await fc.assert(
     fc.property(hosts, robots, (list, count) => {
       const shares = fairShares(list, count);
       const most = Math.max(0, ...shares.values());
@@ -57,14 +57,14 @@ test("divides robots evenly among hosts, except for hosts that are at capacity",
   );
 });
 
-test("returns the same result for any order of hosts", () => {
+test("returns the same result for any order of hosts", async () => {
   const orders = hosts.chain((list) =>
     fc.tuple(
       fc.constant(list),
       fc.shuffledSubarray(list, { minLength: list.length, maxLength: list.length }),
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(orders, robots, ([one, other], count) => {
       expect(new Map(fairShares(other, count))).toEqual(fairShares(one, count));
       expect([...fairShares(other, count)]).toEqual([...fairShares(one, count)]);

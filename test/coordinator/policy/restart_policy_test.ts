@@ -44,7 +44,7 @@ test("resets the backoff after a period of healthy uptime", () => {
   expect(delays(policy, 2, HEALTHY_MS - 1)).toEqual([100, 200]);
 });
 
-test("keeps the restart delay within bounds for any uptime and jitter", () => {
+test("keeps the restart delay within bounds for any uptime and jitter", async () => {
   const crashes = fc.array(
     fc.record({
       uptimeMs: fc.integer({ min: 0, max: 10_000 }),
@@ -52,7 +52,7 @@ test("keeps the restart delay within bounds for any uptime and jitter", () => {
     }),
     { maxLength: EARLY_CRASHES_MAX },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(crashes, (list) => {
       const policy = new RestartPolicy();
       for (const { uptimeMs, jitter } of list) {

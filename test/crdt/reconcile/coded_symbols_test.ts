@@ -54,9 +54,9 @@ test("symbol i is the XOR of the IDs mapped to index i", () => {
   }
 });
 
-test("incremental updates produce the same symbols as a rebuild", () => {
+test("incremental updates produce the same symbols as a rebuild", async () => {
   const anyChange = fc.record({ number: fc.nat(60), more: fc.nat(40) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.nat(60)), fc.array(anyChange), (first, changes) => {
       const held = new Set(first);
       const index = buildIndex(held);

@@ -62,8 +62,8 @@ test("estimates zero differences for large equal states", () => {
   expect(sketch.estimate(bytesOf(sketch))).toBe(0);
 });
 
-test("incremental updates produce the same sketch as a rebuild", () => {
-  fc.assert(
+test("incremental updates produce the same sketch as a rebuild", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(30)), fc.array(fc.nat(30)), (first, changes) => {
       const held = new Set(first.map(String));
       const index = buildIndex(held);

@@ -31,9 +31,9 @@ function expectIndexed(index: EntryIndex, state: LwwMap): void {
   }
 }
 
-test("stays in sync with its map under random writes and deletions", () => {
+test("stays in sync with its map under random writes and deletions", async () => {
   const anyChange = fc.record({ key: fc.integer({ min: 0, max: 40 }), removes: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyChange), fc.array(anyChange, { size: "large" }), (before, after) => {
       const state = new LwwMap("n");
       const change = ({ key, removes }: { key: number; removes: boolean }): void => {

@@ -48,8 +48,8 @@ function anyIdsOf(range: IdRange) {
     .map((values) => ({ range, ids: values.map(idOf).sort(compareIds) }));
 }
 
-test("uses big-endian order for ID comparison and byte access", () => {
-  fc.assert(
+test("uses big-endian order for ID comparison and byte access", async () => {
+  await fc.assert(
     fc.property(anyId, anyId, fc.nat(8), fc.nat(7), (a, b, bytes, position) => {
       expect(compareIds(a, b) < 0).toBe(valueOf(a) < valueOf(b));
       expect(compareIds(a, b) > 0).toBe(valueOf(a) > valueOf(b));
@@ -72,8 +72,8 @@ test("uses big-endian order for ID comparison and byte access", () => {
 });
 
 describe("ID list encoding", () => {
-  test("round-trips ID lists with any common prefix length", () => {
-    fc.assert(
+  test("round-trips ID lists with any common prefix length", async () => {
+    await fc.assert(
       fc.property(anyRange.chain(anyIdsOf), ({ range, ids }) => {
         const writer = new ByteWriter();
         writeIds(writer, range, ids);

@@ -53,10 +53,10 @@ function boundOf(bound: EntryId | number, ids: readonly EntryId[]): EntryId {
   return ids.length === 0 ? START : ids[bound % ids.length]!;
 }
 
-test("range queries match a sorted list after random updates and removals", () => {
+test("range queries match a sorted list after random updates and removals", async () => {
   const anyChange = fc.tuple(fc.nat(300), fc.nat(3), fc.boolean());
   const anyRange = fc.tuple(anyBound, anyBound);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.nat(60),
       fc.array(anyChange, { maxLength: 200 }),
@@ -145,13 +145,13 @@ describe("hashOf", () => {
     }
   });
 
-  test("a range's hash depends on both the number of IDs and their XOR", () => {
+  test("a range's hash depends on both the number of IDs and their XOR", async () => {
     const anySum = fc.record({
       count: fc.integer({ min: 1, max: 50 }),
       high: fc.oneof(fc.nat(3), fc.integer()),
       low: fc.oneof(fc.nat(3), fc.integer()),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(anySum, anySum, (a, b) => {
         const same = a.count === b.count && a.high === b.high && a.low === b.low;
         expect(JSON.stringify(hashOf(a)) === JSON.stringify(hashOf(b))).toBe(same);

@@ -51,9 +51,9 @@ function subtract(from: readonly number[], excluded: readonly number[]): string[
 
 const anySet = fc.uniqueArray(fc.nat(80), { maxLength: 60 });
 
-test("decodes the exact difference despite lost, duplicated and reordered symbols", () => {
-  const anyPieces = fc.infiniteStream(fc.nat(399));
-  fc.assert(
+test("decodes the exact difference despite lost, duplicated and reordered symbols", async () => {
+  const anyPieces = fc.iterator(fc.nat(399), { minLength: Infinity });
+  await fc.assert(
     fc.property(anySet, anySet, anyPieces, (a, b, pieces) => {
       const local = stateOf(a);
       const remote = stateOf(b);
@@ -156,9 +156,9 @@ test("decode() returns even if the symbols are crafted to cause an infinite loop
   }
 });
 
-test("decode() returns undefined when the received symbols are random bytes", () => {
+test("decode() returns undefined when the received symbols are random bytes", async () => {
   const local = stateOf([1, 2, 3]);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 1, maxLength: 400 }), fc.boolean(), (noise, first) => {
       const to = Math.floor(noise.length / SYMBOL_BYTES) + 1;
       const decoder = new RibltDecoder({ high: 1, low: 2 }, 3);

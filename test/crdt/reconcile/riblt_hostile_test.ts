@@ -67,13 +67,13 @@ function moreMessage(
   return writer.finish();
 }
 
-test("handles random messages without throwing or changing the state", () => {
+test("handles random messages without throwing or changing the state", async () => {
   const peer = new RibltPeer(numberedStrings("x", 40));
   const { digest } = peer.state.index;
   const anyMessage = fc
     .tuple(fc.integer({ min: OPEN, max: 9 }), fc.uint8Array({ maxLength: 200 }))
     .map(([kind, rest]) => Uint8Array.of(STRATEGY_CODES.riblt, kind, ...rest));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(anyMessage, fc.uint8Array()), fc.boolean(), (message, first) => {
       if (first) peer.session.begin(0);
       const result = peer.session.receive(message, 0);
@@ -84,8 +84,8 @@ test("handles random messages without throwing or changing the state", () => {
   expect(peer.state.index.digest).toEqual(digest);
 });
 
-test("recovers from a corrupted or truncated message without adding spurious entries", () => {
-  fc.assert(
+test("recovers from a corrupted or truncated message without adding spurious entries", async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.nat(), fc.integer({ min: 1, max: 255 }), (when, where, change) => {
       const [a, b] = createPeerPair(30, 20, 20);
       let messages = 0;

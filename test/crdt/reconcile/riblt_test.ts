@@ -182,9 +182,9 @@ function dropRequests(session: SyncSession, message: Uint8Array, nowMs: number) 
 }
 
 describe("riblt over a faulty link", () => {
-  test.each([SMALL_LIMITS, LIMITS])("converges with limits %o", (limits) => {
+  test.each([SMALL_LIMITS, LIMITS])("converges with limits %o", async (limits) => {
     const anyCount = fc.nat(limits === SMALL_LIMITS ? 150 : 600);
-    fc.assert(
+    await fc.assert(
       fc.property(anyCount, anyCount, anyCount, fc.nat(), (common, onlyA, onlyB, seed) => {
         const [a, b] = createPeerPair(common, onlyA, onlyB, limits);
         const random = seededRandom(`${seed}`);

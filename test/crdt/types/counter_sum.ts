@@ -16,7 +16,7 @@ export function testCounterSum<C extends Entries & { readonly value: number }>(
   deltas: fc.Arbitrary<number>,
   add: (delta: number) => (counter: C) => void,
 ): void {
-  test("counts each update once regardless of sync order and duplication", () => {
+  test("counts each update once regardless of sync order and duplication", async () => {
     const steps = fc.array(
       fc.record({
         at: fc.nat(2),
@@ -24,7 +24,7 @@ export function testCounterSum<C extends Entries & { readonly value: number }>(
         syncPeer: fc.option(fc.nat(2), { nil: undefined }),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (list) => {
         const replicas = ["a", "b", "c"].map((node) => create(node));
         let sum = 0;

@@ -29,8 +29,8 @@ testCrdtLaws<GSet>({
   sampleOperations: ["", "a", "é", "aa"].map((element) => (set) => void set.add(element)),
 });
 
-test("returns added elements sorted and without duplicates", () => {
-  fc.assert(
+test("returns added elements sorted and without duplicates", async () => {
+  await fc.assert(
     fc.property(fc.array(texts), (elements) => {
       const set = new GSet();
       const model = new Set<string>();
@@ -47,8 +47,8 @@ test("returns added elements sorted and without duplicates", () => {
   );
 });
 
-test("joins two sets into their union", () => {
-  fc.assert(
+test("joins two sets into their union", async () => {
+  await fc.assert(
     fc.property(fc.array(texts), fc.array(texts), (local, remote) => {
       const set = setOf(local);
       joinState(set, encodeState(setOf(remote)), 0);

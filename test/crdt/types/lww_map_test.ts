@@ -41,7 +41,7 @@ testCrdtLaws<LwwMap>({
   sampleOperations: [set("a", 1), set("a", 2), set("b"), remove("a")],
 });
 
-test("converges to the last write or deletion of each key", () => {
+test("converges to the last write or deletion of each key", async () => {
   const writes = fc.array(
     fc.record({
       at: fc.nat(2),
@@ -50,7 +50,7 @@ test("converges to the last write or deletion of each key", () => {
       nowMs: fc.nat(50_000),
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(writes, (list) => {
       const replicas = ["a", "b", "c"].map((node) => new LwwMap(node));
       const model = new Map<string, { stamp: HlcTimestamp; value: number | undefined }>();

@@ -37,9 +37,9 @@ testCrdtLaws<LwwRegister>({
   sampleOperations: [set(), set(1), set(2), set(1, 0)],
 });
 
-test("converges to the write with the latest timestamp", () => {
+test("converges to the write with the latest timestamp", async () => {
   const writes = fc.array(fc.record({ at: fc.nat(2), value: fc.nat(255), nowMs: fc.nat(50_000) }));
-  fc.assert(
+  await fc.assert(
     fc.property(writes, (list) => {
       const replicas = ["a", "b", "c"].map((node) => new LwwRegister(node));
       let last: { stamp: HlcTimestamp; value: number } | undefined;

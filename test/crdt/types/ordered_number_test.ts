@@ -14,8 +14,8 @@ import {
 
 const numbers = fc.oneof(fc.nat(), fc.maxSafeNat(), fc.nat(200));
 
-test("encoded integers sort numerically and round-trip", () => {
-  fc.assert(
+test("encoded integers sort numerically and round-trip", async () => {
+  await fc.assert(
     fc.property(numbers, numbers, (a, b) => {
       expect(orderedNumber(a) < orderedNumber(b)).toBe(a < b);
       expect(parseOrderedNumber(orderedNumber(a))).toBe(a);
@@ -40,8 +40,8 @@ test.each([
   expect(parseOrderedNumber(text)).toBeUndefined();
 });
 
-test("parseNumberedKey() is the inverse of numberedKey()", () => {
-  fc.assert(
+test("parseNumberedKey() is the inverse of numberedKey()", async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), fc.constant("a/b1/")), numbers, (name, number) => {
       expect(parseNumberedKey(numberedKey(name, number))).toEqual({ name, number });
     }),

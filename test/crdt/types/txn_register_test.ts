@@ -209,8 +209,8 @@ describe("TxnRegister with random histories", () => {
     { maxLength: 30, size: "max" },
   );
 
-  test("applies transactions atomically and keeps the latest write to each register", () => {
-    fc.assert(
+  test("applies transactions atomically and keeps the latest write to each register", async () => {
+    await fc.assert(
       fc.property(steps, (list) => {
         const states = ["a", "b", "c"].map((node) => new TxnRegister(node));
         const received = states.map(

@@ -100,7 +100,7 @@ test("reports no violation for a run with crashes, a rejected message and a lost
   expect(honesty).toMatchObject({ doneCount: 4 });
 });
 
-test("reports no violation for real robots under random faults", () => {
+test("reports no violation for real robots under random faults", async () => {
   // Keep crashes and clock jumps rare, so that robots can finish.
   const anyKind = fc.oneof(
     { weight: 40, arbitrary: fc.nat(8) },
@@ -117,7 +117,7 @@ test("reports no violation for real robots under random faults", () => {
     }),
   });
   let done = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(anyRun, ({ actions, layout, ...options }) => {
       const { cluster, checkers, honesty } = setup({ ...layout, ...options });
       for (const { kind, which } of actions) cluster.act(kind, which);

@@ -35,8 +35,8 @@ const anyCluster = fc.record({
   }),
 });
 
-test("reports no violation for real robots under random faults", () => {
-  fc.assert(
+test("reports no violation for real robots under random faults", async () => {
+  await fc.assert(
     fc.property(anyCluster, ({ exchange, fanout, shares, seed, actions }) => {
       const cluster = new TestCluster({ words: WORDS, exchange, fanout, shares });
       const checker = new ExchangeModel(cluster.truth);
@@ -59,10 +59,10 @@ const CHANGES: Record<string, (message: SecretMessage) => Partial<SecretMessage>
   "modified update": ({ update }) => ({ update: update?.slice(1) }),
 };
 
-test.each(Object.entries(CHANGES))("detects every %s", (_name, change) => {
+test.each(Object.entries(CHANGES))("detects every %s", async (_name, change) => {
   let changed = 0;
   const anyTarget = fc.integer({ min: 1, max: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(anyCluster, anyTarget, ({ exchange, fanout, shares, seed, actions }, target) => {
       const cluster = new TestCluster({ words: WORDS, exchange, fanout, shares });
       const checker = new ExchangeModel(cluster.truth);

@@ -43,7 +43,7 @@ describe("URL fragment", () => {
     },
   );
 
-  it("parseFragment() returns valid settings for any URL fragment, and sim plans the same scenario", () => {
+  it("parseFragment() returns valid settings for any URL fragment, and sim plans the same scenario", async () => {
     const name = fc.constantFrom(...Object.keys(DEFAULT_SETTINGS), "cut", "kill");
     const value = fc.oneof(
       fc.string(),
@@ -62,7 +62,7 @@ describe("URL fragment", () => {
       },
       { requiredKeys: [] },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(name, value)), choices, (pairs, chosen) => {
         const settings = parseFragment(
           new URLSearchParams([...pairs, ...Object.entries(chosen)]).toString(),

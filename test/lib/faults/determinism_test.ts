@@ -56,8 +56,8 @@ function hitBy(index: number, outcome: MessageOutcome): boolean | undefined {
 }
 
 describe("fault determinism", () => {
-  test("produces identical outcomes for the same plan, seed and messages", () => {
-    fc.assert(
+  test("produces identical outcomes for the same plan, seed and messages", async () => {
+    await fc.assert(
       fc.property(anyRules, anyTraffic, fc.string(), (rules, traffic, seed) => {
         const again = applyPlan({ rules }, seed, traffic, ROBOTS);
         expect(applyPlan({ rules }, seed, traffic, ROBOTS)).toEqual(again);
@@ -65,8 +65,8 @@ describe("fault determinism", () => {
     );
   });
 
-  test("a link's outcomes are independent of traffic on other links", () => {
-    fc.assert(
+  test("a link's outcomes are independent of traffic on other links", async () => {
+    await fc.assert(
       fc.property(anyRules, anyTraffic, (rules, traffic) => {
         const among = applyPlan({ rules }, "7", traffic, ROBOTS).filter((_, i) =>
           isAToB(traffic[i]!),
@@ -91,9 +91,9 @@ describe("fault determinism", () => {
     expect(afterLoss).toContain(undefined);
   });
 
-  test("adding rules of other kinds does not change which messages a rule affects", () => {
+  test("adding rules of other kinds does not change which messages a rule affects", async () => {
     const others = fc.array(fc.oneof(anyDrop, anyDelay), { maxLength: 3 });
-    fc.assert(
+    await fc.assert(
       fc.property(others, anyRule, others, anyTraffic, (before, rule, after, traffic) => {
         const isOther = ({ kind }: Rule): boolean => kind !== rule.kind;
         const rules = [...before.filter(isOther), rule, ...after.filter(isOther)];
@@ -112,8 +112,8 @@ describe("fault determinism", () => {
     );
   });
 
-  test("adding a time window to a rule removes only the faults outside the window", () => {
-    fc.assert(
+  test("adding a time window to a rule removes only the faults outside the window", async () => {
+    await fc.assert(
       fc.property(anyWindowIndependentRule, anyTraffic, (rule, traffic) => {
         const wide = applyPlan({ rules: [rule] }, "7", traffic, ROBOTS);
         const window = { afterMs: 300, untilMs: 700 };

@@ -57,8 +57,8 @@ describe("rule effects", () => {
     expect(Math.max(...delays)).toBeLessThan(10);
   });
 
-  test("a 'corrupt' rule copies the message and alters the requested number of bytes", () => {
-    fc.assert(
+  test("a 'corrupt' rule copies the message and alters the requested number of bytes", async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ minLength: 1, maxLength: 50 }),
         fc.integer({ min: 1, max: 60 }),
@@ -78,8 +78,8 @@ describe("rule effects", () => {
     );
   });
 
-  test("a truncate rule shortens the message but leaves at least one byte", () => {
-    fc.assert(
+  test("a truncate rule shortens the message but leaves at least one byte", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 2, maxLength: 50 }), fc.string(), (original, seed) => {
         const injector = new FaultInjector({ rules: [{ kind: "truncate", rate: 1 }] }, seed);
         const [copy] = copiesOf(injector.decide("a", "b", 0, original));
@@ -241,8 +241,8 @@ describe("combined rules", () => {
     expect(added).toEqual([16, 16, 16, 15]);
   });
 
-  test("counts every affected message and never modifies the original bytes", () => {
-    fc.assert(
+  test("counts every affected message and never modifies the original bytes", async () => {
+    await fc.assert(
       fc.property(anyRules, anyTraffic, (rules, traffic) => {
         const injector = new FaultInjector({ rules }, "7", ROBOTS);
         const bytes = BYTES.slice();

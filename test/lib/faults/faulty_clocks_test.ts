@@ -162,7 +162,7 @@ describe("clock-freeze", () => {
   });
 });
 
-test("returns the same clock readings regardless of query order", () => {
+test("returns the same clock readings regardless of query order", async () => {
   const rules: Rule[] = [
     { kind: "clock-jump", everyMs: 100, jumpMs: -70, afterMs: 200, untilMs: 1500 },
     { kind: "clock-freeze", everyMs: 150, forMs: 100 },
@@ -174,7 +174,7 @@ test("returns the same clock readings regardless of query order", () => {
     robot: fc.nat(2),
     trueMs: fc.double({ min: 0, max: 3000, noNaN: true }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anyReading, { minLength: 1, maxLength: 20 }), (readings) => {
       const { clocks } = createClocks(rules);
       for (const { robot, trueMs } of readings) {

@@ -262,8 +262,8 @@ describe("corruption", () => {
   const anyBytes = fc.uint8Array({ minLength: 1, maxLength: 50 });
   const anyCount = fc.integer({ min: 1, max: 60 });
 
-  test("a pad rule appends bytes and preserves the original ones", () => {
-    fc.assert(
+  test("a pad rule appends bytes and preserves the original ones", async () => {
+    await fc.assert(
       fc.property(anyBytes, anyCount, (bytes, count) => {
         const arrived = deliveredBytes({ kind: "pad", rate: 1, bytes: count }, bytes)!;
         expect(arrived).toHaveLength(bytes.length + count);
@@ -280,8 +280,8 @@ describe("corruption", () => {
     expect(deliveredBytes(pad, new Uint8Array(MESSAGE_BYTES_MAX))).toBeUndefined();
   });
 
-  test("a 'blank' rule sets consecutive bytes to zero", () => {
-    fc.assert(
+  test("a 'blank' rule sets consecutive bytes to zero", async () => {
+    await fc.assert(
       fc.property(anyBytes, anyCount, fc.string(), (given, count, seed) => {
         const bytes = given.map((byte) => byte || 1);
         const arrived = deliveredBytes({ kind: "blank", rate: 1, bytes: count }, bytes, seed)!;
@@ -297,8 +297,8 @@ describe("corruption", () => {
     expect(deliveredBytes({ kind: "blank", rate: 1, bytes: 4 }, new Uint8Array(4))).toBeUndefined();
   });
 
-  test("a 'garbage' rule changes the message's content but not its length", () => {
-    fc.assert(
+  test("a 'garbage' rule changes the message's content but not its length", async () => {
+    await fc.assert(
       fc.property(anyBytes, fc.string(), (bytes, seed) => {
         const arrived = deliveredBytes({ kind: "garbage", rate: 1 }, bytes, seed)!;
         expect(arrived).toHaveLength(bytes.length);

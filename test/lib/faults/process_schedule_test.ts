@@ -36,9 +36,9 @@ describe("fault times", () => {
     expect(Math.max(...offsets)).toBeLessThan(100);
   });
 
-  test("returns the same faults when a time range is split across queries", () => {
+  test("returns the same faults when a time range is split across queries", async () => {
     const anyCuts = fc.array(fc.double({ min: 0, max: 2000, noNaN: true }), { maxLength: 10 });
-    fc.assert(
+    await fc.assert(
       fc.property(anyCuts, (cuts) => {
         const ends = [0, ...cuts.sort((a, b) => a - b), 2000];
         const pieces = ends.slice(1).map((untilMs, i) => between(CRASH, ends[i]!, untilMs));

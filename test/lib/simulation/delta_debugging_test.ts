@@ -26,8 +26,8 @@ function sum(items: readonly number[]): number {
 }
 
 describe("minimize", () => {
-  test("returns only the items needed to reproduce the failure, in their original order", () => {
-    fc.assert(
+  test("returns only the items needed to reproduce the failure, in their original order", async () => {
+    await fc.assert(
       fc.property(subset, ({ all, needed }) => {
         const left = minimizeSync(all, (some) => needed.every((item) => some.includes(item)));
         expect(left).toEqual(needed);
@@ -35,8 +35,8 @@ describe("minimize", () => {
     );
   });
 
-  test("returns a failing subset that stops failing if any one item is removed", () => {
-    fc.assert(
+  test("returns a failing subset that stops failing if any one item is removed", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(9), { maxLength: 20 }), (items) => {
         fc.pre(sum(items) > 0);
         const stillFails = (some: readonly number[]): boolean => sum(some) * 2 > sum(items);

@@ -15,8 +15,8 @@ function hashOf(steps: readonly Triple[]): string {
   return hash.text;
 }
 
-test("identical traces produce the same 16-digit hex hash", () => {
-  fc.assert(
+test("identical traces produce the same 16-digit hex hash", async () => {
+  await fc.assert(
     fc.property(STEPS, (steps) => {
       expect(hashOf(steps)).toBe(hashOf(steps));
       expect(hashOf(steps)).toMatch(/^[0-9a-f]{16}$/);
@@ -24,8 +24,8 @@ test("identical traces produce the same 16-digit hex hash", () => {
   );
 });
 
-test("changes if any single input bit is flipped", () => {
-  fc.assert(
+test("changes if any single input bit is flipped", async () => {
+  await fc.assert(
     fc.property(STEPS, fc.nat(), fc.nat(2), fc.nat(31), (steps, at, field, bit) => {
       const index = at % steps.length;
       const changed = steps.map((step): Triple => [...step]);

@@ -128,7 +128,7 @@ describe("DeltaDecoder", () => {
       expect(isAccepted([page.subarray(0, end)])).toBe(false);
   });
 
-  test("accepts a corrupted page only if a store can merge and forward it", () => {
+  test("accepts a corrupted page only if a store can merge and forward it", async () => {
     const page = pagesOf(SAMPLE)[0]!;
     const byte = fc.oneof(fc.nat(9), fc.nat(255));
     const property = fc.property(fc.nat(page.length - 1), byte, (offset, value) => {
@@ -140,6 +140,6 @@ describe("DeltaDecoder", () => {
       b.merge(Replica.roundTrip(a.deltaSince(new Map())));
       expect(b.dots()).toBe(a.dots());
     });
-    fc.assert(property, { numRuns: runs(1000, 50_000), seed: 1 });
+    await fc.assert(property, { numRuns: runs(1000, 50_000), seed: 1 });
   });
 });

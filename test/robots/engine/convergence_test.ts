@@ -92,8 +92,8 @@ class World {
 }
 
 describe.each(EXCHANGES)("%s gossip", (exchange) => {
-  test("robots converge despite loss, duplication and reordering", () => {
-    fc.assert(
+  test("robots converge despite loss, duplication and reordering", async () => {
+    await fc.assert(
       fc.property(anyNetwork, (network) => {
         const world = new World(network, exchange);
         let ticks = 0;
@@ -103,8 +103,8 @@ describe.each(EXCHANGES)("%s gossip", (exchange) => {
     );
   });
 
-  test("identical inputs produce identical effects", () => {
-    fc.assert(
+  test("identical inputs produce identical effects", async () => {
+    await fc.assert(
       fc.property(anyNetwork, (network) => {
         const one = new World(network, exchange);
         const two = new World(network, exchange);
@@ -119,8 +119,8 @@ describe.each(EXCHANGES)("%s gossip", (exchange) => {
     );
   });
 
-  test("message IDs are unique and each robot's timestamps strictly increase", () => {
-    fc.assert(
+  test("message IDs are unique and each robot's timestamps strictly increase", async () => {
+    await fc.assert(
       fc.property(anyNetwork, (network) => {
         const world = new World(network, exchange);
         for (let i = 0; i < 30; i++) world.step();
@@ -135,8 +135,8 @@ describe.each(EXCHANGES)("%s gossip", (exchange) => {
     );
   });
 
-  test("each robot reports 'converged', 'quiescent' and 'done' exactly once", () => {
-    fc.assert(
+  test("each robot reports 'converged', 'quiescent' and 'done' exactly once", async () => {
+    await fc.assert(
       fc.property(anyNetwork, (network) => {
         const world = new World(network, exchange);
         for (let i = 0; i < TICKS_MAX && !world.converged; i++) world.step();

@@ -7,8 +7,8 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { afterReceiving, LAMPORT_START, tickLamport } from "../../../robots/engine/lamport.ts";
 
-test("sets the clock to max(local, received) + 1 on every event", () => {
-  fc.assert(
+test("sets the clock to max(local, received) + 1 on every event", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.option(fc.nat(1000))), (events) => {
       let clock = LAMPORT_START;
       for (const remote of events) {
@@ -20,11 +20,11 @@ test("sets the clock to max(local, received) + 1 on every event", () => {
   );
 });
 
-test("gives every event a higher timestamp than its causal predecessors", () => {
+test("gives every event a higher timestamp than its causal predecessors", async () => {
   // Each step is either a local event on one of three nodes or a message from one node to another.
   // The test tracks the true causal history separately.
   const anySteps = fc.array(fc.record({ by: fc.nat(2), to: fc.option(fc.nat(2)) }));
-  fc.assert(
+  await fc.assert(
     fc.property(anySteps, (steps) => {
       const robots = [0, 1, 2].map(() => ({ clock: LAMPORT_START, past: new Set<number>() }));
       const stamps: number[] = [];

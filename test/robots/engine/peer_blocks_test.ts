@@ -36,9 +36,9 @@ test("robots that do not fill a group share a range with the last full group", (
   expect(rangesOf(9, 4, 0.9)).toEqual([high, high, low, low]);
 });
 
-test("over all draws, every robot is equally likely to be a given robot's peer", () => {
+test("over all draws, every robot is equally likely to be a given robot's peer", async () => {
   const layouts = fc.record({ size: fc.integer({ min: 3, max: 40 }), extra: fc.nat(100) });
-  fc.assert(
+  await fc.assert(
     fc.property(layouts, fc.nat(), ({ size, extra }, member) => {
       const robots = 2 * size + extra;
       const weights = new Float64Array(robots);

@@ -10,8 +10,8 @@ import { Roster } from "../../../robots/engine/roster.ts";
 
 const anyIds = fc.uniqueArray(fc.stringMatching(/^[A-Za-z0-9_.]{1,8}$/).map(robotId));
 
-test("maps positions to IDs and IDs to positions", () => {
-  fc.assert(
+test("maps positions to IDs and IDs to positions", async () => {
+  await fc.assert(
     fc.property(anyIds, (ids) => {
       const roster = new Roster(ids);
       expect(roster.size).toBe(ids.length);

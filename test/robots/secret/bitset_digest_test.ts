@@ -18,9 +18,9 @@ function bitset(indexes: readonly number[]): Bitset {
   return set;
 }
 
-test("selects missing items in order up to the byte limit, but always at least one item", () => {
+test("selects missing items in order up to the byte limit, but always at least one item", async () => {
   const anyBytes = fc.array(fc.integer({ min: 1, max: 50 }), { minLength: SIZE, maxLength: SIZE });
-  fc.assert(
+  await fc.assert(
     fc.property(anyIndexes, anyIndexes, fc.nat(300), anyBytes, (local, remote, bytesMax, bytes) => {
       const missing = local.filter((index) => !remote.includes(index)).sort((a, b) => a - b);
       const picked = pickMissing(bitset(local), bitset(remote), bytesMax, (index) => bytes[index]!);
@@ -44,8 +44,8 @@ test("includes an item that exactly fills the byte budget", () => {
   expect(pickMissing(local, remote, 0, () => 10)).toEqual([1]);
 });
 
-test("eventually selects every missing item under any byte budget", () => {
-  fc.assert(
+test("eventually selects every missing item under any byte budget", async () => {
+  await fc.assert(
     fc.property(anyIndexes, anyIndexes, fc.nat(30), (local, remote, bytesMax) => {
       const a = bitset(local);
       const b = bitset(remote);

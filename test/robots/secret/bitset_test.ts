@@ -43,8 +43,8 @@ const anySteps = fc.constantFrom(33, 64, 65, 100).chain((size) => {
   return fc.record({ size: fc.constant(size), steps });
 });
 
-test("behaves like a Set of numbers", () => {
-  fc.assert(
+test("behaves like a Set of numbers", async () => {
+  await fc.assert(
     fc.property(anySizeAndIndexes, ([size, indexes]) => {
       const model = new Set<number>();
       const set = new Bitset(size);
@@ -60,8 +60,8 @@ test("behaves like a Set of numbers", () => {
   );
 });
 
-test("computes the set difference between bitsets of any two sizes", () => {
-  fc.assert(
+test("computes the set difference between bitsets of any two sizes", async () => {
+  await fc.assert(
     fc.property(anySizeAndIndexes, anySizeAndIndexes, ([size, local], [otherSize, remote]) => {
       const difference = ascending(local).filter((index) => !remote.includes(index));
       const a = bitset(size, local);
@@ -75,10 +75,10 @@ test("computes the set difference between bitsets of any two sizes", () => {
 describe("nextBeyond()", () => {
   test.each([0, 1, 31, 32, 33, 64, 65, 96, 97])(
     "nextBeyond() matches a linear search from every index (size %d)",
-    (size) => {
+    async (size) => {
       const below =
         size === 0 ? fc.constant([]) : fc.array(fc.nat(size - 1), { maxLength: 2 * size });
-      fc.assert(
+      await fc.assert(
         fc.property(below, anySizeAndIndexes, (local, [otherSize, remote]) => {
           const a = bitset(size, local);
           const b = bitset(otherSize, remote);
@@ -97,8 +97,8 @@ describe("nextBeyond()", () => {
     },
   );
 
-  test("iterating with nextBeyond() yields the same indexes as minus()", () => {
-    fc.assert(
+  test("iterating with nextBeyond() yields the same indexes as minus()", async () => {
+    await fc.assert(
       fc.property(anySizeAndIndexes, anySizeAndIndexes, ([size, local], [otherSize, remote]) => {
         const a = bitset(size, local);
         const b = bitset(otherSize, remote);
@@ -178,8 +178,8 @@ describe("snapshot()", () => {
     expect([...before.values()]).toEqual([1, 40]);
   });
 
-  test("a snapshot behaves like the original bitset when compared or encoded", () => {
-    fc.assert(
+  test("a snapshot behaves like the original bitset when compared or encoded", async () => {
+    await fc.assert(
       fc.property(anySizeAndIndexes, anySizeAndIndexes, ([size, local], [otherSize, remote]) => {
         const a = bitset(size, local);
         const b = bitset(otherSize, remote);
@@ -197,8 +197,8 @@ describe("snapshot()", () => {
   test.each([
     ["originals and clones", false],
     ["originals, clones and snapshots", true],
-  ])("copies stay independent when %s are modified", (_name, alsoToSnapshots) => {
-    fc.assert(
+  ])("copies stay independent when %s are modified", async (_name, alsoToSnapshots) => {
+    await fc.assert(
       fc.property(anySteps, ({ size, steps }) => {
         const sets = [{ set: new Bitset(size), model: new Set<number>(), open: true }];
         for (const { of, act } of steps) {
@@ -227,8 +227,8 @@ describe("Bitset encoding", () => {
     expect([...new Bitset(100).toBytes()]).toEqual([]);
   });
 
-  test("round-trips any set", () => {
-    fc.assert(
+  test("round-trips any set", async () => {
+    await fc.assert(
       fc.property(anySizeAndIndexes, ([size, indexes]) => {
         const decoded = Bitset.fromBytes(size, bitset(size, indexes).toBytes());
         expect([...decoded!.values()]).toEqual(ascending(indexes));
@@ -246,8 +246,8 @@ describe("Bitset encoding", () => {
     expect([decoded!.count, decoded!.full]).toEqual([size, true]);
   });
 
-  test("fromBytes() rejects input that exceeds the bitset's capacity", () => {
-    fc.assert(
+  test("fromBytes() rejects input that exceeds the bitset's capacity", async () => {
+    await fc.assert(
       fc.property(fc.nat(80), fc.uint8Array({ maxLength: 12 }), (size, bytes) => {
         const bits = [...bytes].flatMap((byte, i) =>
           [0, 1, 2, 3, 4, 5, 6, 7].filter((bit) => (byte >> bit) & 1).map((bit) => i * 8 + bit),
@@ -266,8 +266,8 @@ describe("Bitset encoding", () => {
   });
 });
 
-test("resume() restores the bits saved by suspend() without modifying earlier snapshots", () => {
-  fc.assert(
+test("resume() restores the bits saved by suspend() without modifying earlier snapshots", async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 100 }), fc.array(fc.nat(99)), (size, indexes) => {
       const set = new Bitset(size);
       const other = new Bitset(size);
@@ -283,8 +283,8 @@ test("resume() restores the bits saved by suspend() without modifying earlier sn
   );
 });
 
-test("fromArray accepts members in any order and with duplicates, and toArray sorts them", () => {
-  fc.assert(
+test("fromArray accepts members in any order and with duplicates, and toArray sorts them", async () => {
+  await fc.assert(
     fc.property(anySizeAndIndexes, ([size, indexes]) => {
       expect(Bitset.fromArray(size, [...indexes, ...indexes])!.toArray()).toEqual(
         ascending(indexes),

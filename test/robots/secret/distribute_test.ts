@@ -14,8 +14,8 @@ const inputs = fc
     fc.integer({ min: 1, max: robots }).map((copies) => ({ words, robots, copies, seed })),
   );
 
-test("assigns each word of the secret to exactly the requested number of robots", () => {
-  fc.assert(
+test("assigns each word of the secret to exactly the requested number of robots", async () => {
+  await fc.assert(
     fc.property(inputs, ({ words, robots, copies, seed }) => {
       const shares = dealShares(words, { robots, copies, seed });
       expect(shares).toHaveLength(robots);
@@ -29,8 +29,8 @@ test("assigns each word of the secret to exactly the requested number of robots"
   );
 });
 
-test("divides the secret's words evenly among the robots when there is no redundancy", () => {
-  fc.assert(
+test("divides the secret's words evenly among the robots when there is no redundancy", async () => {
+  await fc.assert(
     fc.property(inputs, ({ words, robots, seed }) => {
       const sizes = dealShares(words, { robots, copies: 1, seed }).map((share) => share.length);
       expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1);
@@ -38,8 +38,8 @@ test("divides the secret's words evenly among the robots when there is no redund
   );
 });
 
-test("gives each robot at least floor(words / robots) words of the secret", () => {
-  fc.assert(
+test("gives each robot at least floor(words / robots) words of the secret", async () => {
+  await fc.assert(
     fc.property(inputs, ({ words, robots, copies, seed }) => {
       const shares = dealShares(words, { robots, copies, seed });
       for (const share of shares) {
@@ -55,8 +55,8 @@ test("gives every robot the whole secret when there are as many copies as robots
   expect(dealShares(7, { robots: 3, copies: 3, seed: "x" })).toEqual([all, all, all]);
 });
 
-test("sorts each robot's share of the secret by word index", () => {
-  fc.assert(
+test("sorts each robot's share of the secret by word index", async () => {
+  await fc.assert(
     fc.property(inputs, ({ words, robots, copies, seed }) => {
       for (const share of dealShares(words, { robots, copies, seed })) {
         expect(share).toEqual([...share].sort((a, b) => a - b));
@@ -65,8 +65,8 @@ test("sorts each robot's share of the secret by word index", () => {
   );
 });
 
-test("produces the same shares for the same seed and different shares otherwise", () => {
-  fc.assert(
+test("produces the same shares for the same seed and different shares otherwise", async () => {
+  await fc.assert(
     fc.property(inputs, ({ words, robots, copies, seed }) => {
       const again = () => dealShares(words, { robots, copies, seed });
       expect(again()).toEqual(again());

@@ -49,7 +49,7 @@ function stateOf(replica: SecretReplica): string {
 const indexes = fc.uniqueArray(fc.nat(WORD_COUNT - 1));
 const updates = fc.array(indexes, { maxLength: 8 });
 
-test("reaches the same state regardless of update order and duplication", () => {
+test("reaches the same state regardless of update order and duplication", async () => {
   /** Two random delivery orders, each containing every update at least once. */
   const histories = updates.chain((list) => {
     const all = list.map((_, i) => i);
@@ -62,7 +62,7 @@ test("reaches the same state regardless of update order and duplication", () => 
     });
     return fc.record({ list: fc.constant(list), one: order, other: order });
   });
-  fc.assert(
+  await fc.assert(
     fc.property(histories, ({ list, one, other }) => {
       const [a, b] = [one, other].map((order) => {
         const replica = new SecretReplica(ROBOT, WORD_COUNT);
@@ -76,8 +76,8 @@ test("reaches the same state regardless of update order and duplication", () => 
   );
 });
 
-test("reaches the same state from direct and relayed updates", () => {
-  fc.assert(
+test("reaches the same state from direct and relayed updates", async () => {
+  await fc.assert(
     fc.property(fc.array(indexes, { minLength: 1, maxLength: 5 }), fc.nat(), (shares, rotation) => {
       const relays = shares.map((share) => replicaOf(share));
       const order = relays.map((_, i) => relays[(i + rotation) % relays.length]!);
@@ -93,8 +93,8 @@ test("reaches the same state from direct and relayed updates", () => {
   );
 });
 
-test("never loses a known word of the secret during a merge", () => {
-  fc.assert(
+test("never loses a known word of the secret during a merge", async () => {
+  await fc.assert(
     fc.property(updates, (list) => {
       const replica = new SecretReplica(ROBOT, WORD_COUNT);
       let before: number[] = [];
@@ -111,8 +111,8 @@ test("never loses a known word of the secret during a merge", () => {
   );
 });
 
-test("returns 'known' for a repeated update and leaves the state unchanged", () => {
-  fc.assert(
+test("returns 'known' for a repeated update and leaves the state unchanged", async () => {
+  await fc.assert(
     fc.property(indexes, indexes, (first, second) => {
       const replica = replicaOf(first);
       replica.merge(updateOf(second), SOURCE);
@@ -123,7 +123,7 @@ test("returns 'known' for a repeated update and leaves the state unchanged", () 
   );
 });
 
-test("throws a detailed error on a conflicting update and leaves the state unchanged", () => {
+test("throws a detailed error on a conflicting update and leaves the state unchanged", async () => {
   const conflicts = fc
     .tuple(
       fc.uniqueArray(fc.nat(WORD_COUNT - 1), { minLength: 1 }),
@@ -138,7 +138,7 @@ test("throws a detailed error on a conflicting update and leaves the state uncha
         culprit: fc.constantFrom(...known),
       }),
     );
-  fc.assert(
+  await fc.assert(
     fc.property(conflicts, ({ known, others, forged, culprit }) => {
       fc.pre(Buffer.compare(forged, word(culprit).value) !== 0);
       const replica = replicaOf(known);
@@ -201,11 +201,11 @@ test("shares words between in-process replicas without copying", () => {
   for (const [i, each] of forwarded.entries()) expect(each).toBe(words[i]);
 });
 
-test("replicas that share storage behave like independent replicas", () => {
+test("replicas that share storage behave like independent replicas", async () => {
   const anyMerges = fc.array(fc.tuple(fc.nat(2), fc.nat(5), fc.constantFrom("true", "forged")), {
     maxLength: 30,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(anyMerges, (merges) => {
       const common: (Word | undefined)[] = [];
       const sharing = [0, 1, 2].map(() => new SecretReplica(ROBOT, WORD_COUNT, common));
@@ -239,8 +239,8 @@ test("replicas with shared storage store each word only once", () => {
   expect(Buffer.from(b.read()).toString()).toBe("hello");
 });
 
-test("summarize() returns a snapshot and `known` is a live view", () => {
-  fc.assert(
+test("summarize() returns a snapshot and `known` is a live view", async () => {
+  await fc.assert(
     fc.property(updates, (list) => {
       const replica = replicaOf([]);
       const { known } = replica;
@@ -255,8 +255,8 @@ test("summarize() returns a snapshot and `known` is a live view", () => {
   );
 });
 
-test("word(i) returns the word at index i, or undefined if that word is missing", () => {
-  fc.assert(
+test("word(i) returns the word at index i, or undefined if that word is missing", async () => {
+  await fc.assert(
     fc.property(indexes, (some) => {
       const replica = replicaOf(some);
       for (let index = 0; index < WORD_COUNT + 2; index++) {
@@ -268,8 +268,8 @@ test("word(i) returns the word at index i, or undefined if that word is missing"
   );
 });
 
-test("detects missing words of the secret and converges after a two-way exchange", () => {
-  fc.assert(
+test("detects missing words of the secret and converges after a two-way exchange", async () => {
+  await fc.assert(
     fc.property(indexes, indexes, (left, right) => {
       const a = replicaOf(left);
       const b = replicaOf(right);
@@ -286,13 +286,13 @@ test("detects missing words of the secret and converges after a two-way exchange
   );
 });
 
-test("keeps updates within UPDATE_BYTES_MAX for any number and size of words", () => {
+test("keeps updates within UPDATE_BYTES_MAX for any number and size of words", async () => {
   const lengths = fc.oneof(
     fc.array(fc.nat(8), { minLength: 5000, maxLength: 9000 }),
     fc.array(fc.nat(4096), { minLength: 1, maxLength: 200 }),
     fc.array(fc.nat(65_536), { minLength: 1, maxLength: 6 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(lengths, (sizes) => {
       const replica = new SecretReplica(ROBOT, sizes.length);
       replica.merge(

@@ -37,16 +37,16 @@ function texts(words: readonly Uint8Array[]): string[] {
 
 const isSpace = (byte: number | undefined): boolean => SPACES.includes(byte ?? -1);
 
-test("concatenating the words restores the secret", () => {
-  fc.assert(
+test("concatenating the words restores the secret", async () => {
+  await fc.assert(
     fc.property(secrets, (secret) => {
       expect(concat(splitWords(secret)).equals(secret)).toBe(true);
     }),
   );
 });
 
-test("concatenating the chunks restores the secret", () => {
-  fc.assert(
+test("concatenating the chunks restores the secret", async () => {
+  await fc.assert(
     fc.property(secrets, fc.integer({ min: 1, max: 5000 }), (secret, chunkBytes) => {
       const chunks = splitChunks(secret, chunkBytes);
       expect(concat(chunks).equals(secret)).toBe(true);
@@ -56,8 +56,8 @@ test("concatenating the chunks restores the secret", () => {
   );
 });
 
-test("no word is empty or longer than WORD_BYTES_MAX", () => {
-  fc.assert(
+test("no word is empty or longer than WORD_BYTES_MAX", async () => {
+  await fc.assert(
     fc.property(secrets, (secret) => {
       for (const { length } of splitWords(secret)) {
         expect(length).toBeGreaterThan(0);
@@ -67,8 +67,8 @@ test("no word is empty or longer than WORD_BYTES_MAX", () => {
   );
 });
 
-test("ends a word only after whitespace or when it reaches WORD_BYTES_MAX bytes", () => {
-  fc.assert(
+test("ends a word only after whitespace or when it reaches WORD_BYTES_MAX bytes", async () => {
+  await fc.assert(
     fc.property(secrets, (secret) => {
       const words = splitWords(secret);
       for (const [i, word] of words.entries()) {

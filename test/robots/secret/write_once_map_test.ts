@@ -32,8 +32,8 @@ function mapOf(indexes: readonly number[]): WriteOnceMap {
   return map;
 }
 
-test("keeps the first value written to each index", () => {
-  fc.assert(
+test("keeps the first value written to each index", async () => {
+  await fc.assert(
     fc.property(puts, (list) => {
       const model = new Map<number, IndexedValue>();
       const map = new WriteOnceMap(SIZE);
@@ -53,7 +53,7 @@ test("keeps the first value written to each index", () => {
   );
 });
 
-test("builds the same map when writes are reordered or duplicated", () => {
+test("builds the same map when writes are reordered or duplicated", async () => {
   const indexes = fc.array(fc.nat(SIZE - 1), { maxLength: 30 });
   const twoOrders = indexes.chain((list) =>
     fc.tuple(
@@ -61,15 +61,15 @@ test("builds the same map when writes are reordered or duplicated", () => {
       fc.shuffledSubarray([...list, ...list], { minLength: list.length * 2 }),
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(twoOrders, ([list, other]) => {
       expect([...mapOf(other).entries()]).toEqual([...mapOf(list).entries()]);
     }),
   );
 });
 
-test("never removes or changes an entry", () => {
-  fc.assert(
+test("never removes or changes an entry", async () => {
+  await fc.assert(
     fc.property(puts, (list) => {
       const map = new WriteOnceMap(SIZE);
       for (const entry of list) {
@@ -152,8 +152,8 @@ describe("WriteOnceMap with a shared value pool", () => {
     { maxLength: 40 },
   );
 
-  test("sharing a value pool does not change a map's behavior", () => {
-    fc.assert(
+  test("sharing a value pool does not change a map's behavior", async () => {
+    await fc.assert(
       fc.property(anyPuts, (list) => {
         const common: (IndexedValue | undefined)[] = [];
         const sharing = [0, 1, 2].map(() => new WriteOnceMap(SIZE, common));
@@ -202,8 +202,8 @@ test("get() returns undefined if the index is unset or out of range", () => {
   for (const index of [-1, 1, SIZE - 2, SIZE, 2 ** 32]) expect(map.get(index)).toBeUndefined();
 });
 
-test("equalBytes() compares length and every byte", () => {
-  fc.assert(
+test("equalBytes() compares length and every byte", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 4 }), fc.uint8Array({ maxLength: 4 }), (a, b) => {
       expect(equalBytes(a, b)).toBe(Buffer.compare(a, b) === 0);
       expect(equalBytes(a, a.slice())).toBe(true);

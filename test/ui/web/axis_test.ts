@@ -26,10 +26,10 @@ test.each([
   expect(values.filter((value) => value < axis.domain[0] || value > axis.domain[1])).toEqual([]);
 });
 
-test("keeps any finite values in order, between a few ticks", () => {
+test("keeps any finite values in order, between a few ticks", async () => {
   const numbers = fc.array(fc.double({ noNaN: true, noDefaultInfinity: true }));
   const scales = fc.constantFrom(true, false, undefined);
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, scales, (values, isLog) => {
       const axis = fittedAxis("", values, { isLog });
       const texts = axis.ticks.map(([, text]) => text);

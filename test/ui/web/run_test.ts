@@ -21,14 +21,14 @@ function body(): string {
 }
 
 describe("RunData", () => {
-  it("returns each robot's state and word count at any point in time", () => {
+  it("returns each robot's state and word count at any point in time", async () => {
     const change = fc.record({
       stepUs: fc.nat(100_000),
       robot: fc.nat(2),
       condition: fc.constantFrom(...CONDITIONS),
       known: fc.nat(4),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change), fc.nat(1_000_000), (changes, queryUs) => {
         const writer = new BlockWriter();
         const expected = METADATA.nodes.map(() => ({ condition: "absent", known: 0 }));

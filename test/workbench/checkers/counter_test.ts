@@ -153,9 +153,9 @@ test("returns 'unknown' when a read has too many possible values", () => {
   expect(check(2 ** 42).valid).toBe(false);
 });
 
-test("a valid final value is the sum of all acknowledged adds and any subset of indeterminate adds", () => {
+test("a valid final value is the sum of all acknowledged adds and any subset of indeterminate adds", async () => {
   const deltas = fc.array(fc.integer({ min: -9, max: 9 }), { maxLength: 9 });
-  fc.assert(
+  await fc.assert(
     fc.property(deltas, fc.integer({ min: -5, max: 5 }), (indeterminate, acknowledged) => {
       const sums = new Set([acknowledged]);
       for (const delta of indeterminate) for (const sum of Array.from(sums)) sums.add(sum + delta);
@@ -172,13 +172,13 @@ test("a valid final value is the sum of all acknowledged adds and any subset of 
   );
 });
 
-test("accepts histories from a correct replicated counter in both compat and strict mode", () => {
+test("accepts histories from a correct replicated counter in both compat and strict mode", async () => {
   const step = fc.record({
     kind: fc.constantFrom("add", "indeterminate", "fail", "read", "gossip"),
     at: fc.nat(2),
     delta: fc.integer({ min: -5, max: 4 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       // Each replica is the set of adds it has received.
       const replicas = [0, 1, 2].map(() => new Map<number, number>());

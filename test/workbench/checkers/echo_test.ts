@@ -12,8 +12,8 @@ import { done } from "./oracle.ts";
 const echoed = (sent: Json, received: Json) =>
   done(0, "echo", sent, { type: "echo_ok", in_reply_to: 1, echo: received });
 
-test("accepts a correct echo of any JSON payload", () => {
-  fc.assert(
+test("accepts a correct echo of any JSON payload", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.jsonValue() as fc.Arbitrary<Json>, { minLength: 1 }), (payloads) => {
       const history = payloads.flatMap((payload) =>
         echoed(payload, JSON.parse(JSON.stringify(payload)) as Json),

@@ -47,9 +47,9 @@ describe("operationsOf", () => {
     expect(read).toMatchObject({ invokedNs: 5, completedNs: 9, final: true });
   });
 
-  test("returns one operation per invoke event regardless of how events interleave", () => {
+  test("returns one operation per invoke event regardless of how events interleave", async () => {
     const any = fc.array(fc.record({ process: fc.nat(4), ends: fc.boolean() }));
-    fc.assert(
+    await fc.assert(
       fc.property(any, (steps) => {
         const waiting = new Set<number>();
         const history: HistoryEvent[] = [];

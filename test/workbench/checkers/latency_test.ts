@@ -14,8 +14,8 @@ test("computes quantiles by indexing into the sorted values, without interpolati
   expect(quantiles([])).toBeUndefined();
 });
 
-test("returns quantiles in ascending order, each equal to one of the input samples", () => {
-  fc.assert(
+test("returns quantiles in ascending order, each equal to one of the input samples", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer(), { minLength: 1 }), (values) => {
       const found = quantiles(values)!;
       const ascending = [found["0"], found["0.5"], found["0.95"], found["0.99"], found["1"]];

@@ -190,7 +190,7 @@ test("throws if a successful read does not return an array", () => {
   );
 });
 
-test("accepts histories from a correct replicated G-set in both compat and strict mode", () => {
+test("accepts histories from a correct replicated G-set in both compat and strict mode", async () => {
   // Each process has its own replica. In each step, a process adds an element, reads its replica or
   // merges it into another replica.
   const step = fc.record({
@@ -198,7 +198,7 @@ test("accepts histories from a correct replicated G-set in both compat and stric
     at: fc.nat(3),
     to: fc.nat(3),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const replicas = [0, 1, 2, 3].map(() => new Set<number>());
       const history: HistoryEvent[] = [];
@@ -217,9 +217,9 @@ test("accepts histories from a correct replicated G-set in both compat and stric
   );
 });
 
-test("finds the same stable and lost elements as a naive reference implementation", () => {
+test("finds the same stable and lost elements as a naive reference implementation", async () => {
   const event = fc.record({ add: fc.boolean(), process: fc.nat(4), kept: fc.nat() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 40 }), (events) => {
       const history = concurrentHistory(events);
       const { stable, lost } = referenceResult(history);

@@ -68,20 +68,20 @@ test("lists the most frequent duplicates first", () => {
   ]);
 });
 
-test("accepts any distinct JSON values as IDs", () => {
+test("accepts any distinct JSON values as IDs", async () => {
   const ids = fc.uniqueArray(fc.jsonValue(), {
     selector: (id) => JSON.stringify(sortedKeys(id as Json)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(ids, (values) => {
       expect(uniqueIds((values as Json[]).flatMap(generated), "compat").valid).toBe(true);
     }),
   );
 });
 
-test("compareJson is a total order consistent with identityOf", () => {
+test("compareJson is a total order consistent with identityOf", async () => {
   const json = fc.jsonValue() as fc.Arbitrary<Json>;
-  fc.assert(
+  await fc.assert(
     fc.property(json, json, json, (a, b, c) => {
       expect(Math.sign(compareJson(a, b))).toBe(-Math.sign(compareJson(b, a)) + 0);
       expect(compareJson(a, b) === 0).toBe(identityOf(a) === identityOf(b));

@@ -8,7 +8,7 @@ import { VirtualClock } from "../../../workbench/clock/virtual_clock.ts";
 describe("VirtualClock", () => {
   it("fires timers in deadline order, breaking ties by insertion order", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.integer({ min: 0, max: 20 })), async (times) => {
+      fc.property(fc.array(fc.integer({ min: 0, max: 20 })), async (times) => {
         const clock = new VirtualClock();
         const done: [number, number][] = [];
         for (const [i, ns] of times.entries()) clock.at(ns, () => done.push([clock.nowNs(), i]));

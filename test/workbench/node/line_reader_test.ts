@@ -18,11 +18,11 @@ class Recorder {
 }
 
 describe("LineReader", () => {
-  it("produces the same lines regardless of chunk boundaries", () => {
+  it("produces the same lines regardless of chunk boundaries", async () => {
     const text = fc.string({ unit: "grapheme", maxLength: 20 });
     const texts = fc.array(text.filter((each) => !/[\r\n]/.test(each)));
     const chunkSizes = fc.array(fc.nat({ max: 30 }));
-    fc.assert(fc.property(texts, chunkSizes, fc.constantFrom("\n", "\r\n"), expectSameLines));
+    await fc.assert(fc.property(texts, chunkSizes, fc.constantFrom("\n", "\r\n"), expectSameLines));
   });
 
   it("exposes the partial line that has been read so far", () => {

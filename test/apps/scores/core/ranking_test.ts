@@ -19,8 +19,8 @@ const player = fc.record({
   by: fc.constant(""),
 });
 
-test("breaks ties the same way regardless of insertion order", () => {
-  fc.assert(
+test("breaks ties the same way regardless of insertion order", async () => {
+  await fc.assert(
     fc.property(fc.array(player, { maxLength: 60 }), fc.boolean(), (players, isWeighed) => {
       const weigh = isWeighed ? ({ score }: Player): number => -score : undefined;
       const orders = [players, players.toReversed()].map((each) => {
@@ -34,9 +34,9 @@ test("breaks ties the same way regardless of insertion order", () => {
   );
 });
 
-test("round-trips nanosecond timestamps without losing precision", () => {
+test("round-trips nanosecond timestamps without losing precision", async () => {
   const nanoseconds = fc.bigInt({ min: 0n, max: 2n ** 63n - 1n });
-  fc.assert(
+  await fc.assert(
     fc.property(nanoseconds, (time) => {
       expect(digitsOf(timeOf(String(time)))).toBe(String(time));
     }),

@@ -96,7 +96,7 @@ test("sends each message once and in order", () => {
     maxLength: 10,
   });
   return fc.assert(
-    fc.asyncProperty(bursts, async (sizes) => {
+    fc.property(bursts, async (sizes) => {
       const { add, batches, deliveries, outbox, inFlightPeak } = fixture();
       const sent: string[] = [];
       const promises: Promise<void>[] = [];

@@ -9,7 +9,7 @@ import type { HistoryEvent, Json } from "../../../../workbench/checkers/history.
 import { kafka } from "../../../../workbench/checkers/kafka/kafka.ts";
 import { done } from "../oracle.ts";
 
-test("accepts histories from a correct log implementation in compat and strict mode", () => {
+test("accepts histories from a correct log implementation in compat and strict mode", async () => {
   const step = fc.record({
     kind: fc.constantFrom(
       "send",
@@ -26,7 +26,7 @@ test("accepts histories from a correct log implementation in compat and strict m
     size: fc.nat(3),
     gap: fc.integer({ min: 1, max: 3 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
       const history = correctHistory(steps);
       const compat = kafka(history, "compat");

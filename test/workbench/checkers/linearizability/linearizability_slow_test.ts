@@ -110,11 +110,11 @@ describe("comparison with brute force", () => {
     [true, 0.3],
   ])(
     "agrees with a brute-force checker on small histories (forged results: %s)",
-    (forged, validFractionMin) => {
+    async (forged, validFractionMin) => {
       for (const mode of ["compat", "strict"] as const) {
         const register = casRegister(mode);
         const verdicts: Verdict[] = [];
-        fc.assert(
+        await fc.assert(
           fc.property(anyHistory(forged), (history) => {
             const { valid } = checkLinearizability(history, { model: register });
             verdicts.push(valid);
@@ -129,9 +129,9 @@ describe("comparison with brute force", () => {
     },
   );
 
-  test("reports the shortest non-linearizable prefix and the possible model states", () => {
+  test("reports the shortest non-linearizable prefix and the possible model states", async () => {
     let failures = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(anyHistory(true), (history) => {
         const failure = checkLinearizability(history, { model }).results[0]?.failure;
         if (failure === undefined) return;

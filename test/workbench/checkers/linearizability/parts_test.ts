@@ -60,8 +60,8 @@ const anySpans = fc.array(fc.nat(5), { maxLength: 60 }).map((clients) => {
   return spans;
 });
 
-test("OperationWindow tracks the pending operations at every history position", () => {
-  fc.assert(
+test("OperationWindow tracks the pending operations at every history position", async () => {
+  await fc.assert(
     fc.property(anySpans, fc.array(fc.nat(), { maxLength: 20 }), (spans, moves) => {
       const window = new OperationWindow(spans);
       const ends = window.ranks.map((index) => spans[index]!.completedAt);
@@ -86,14 +86,14 @@ test("OperationWindow tracks the pending operations at every history position", 
 const countOf = (kinds: readonly number[], kind: number) =>
   kinds.filter((one) => one === kind).length;
 
-test("isSubset() compares sets of indeterminate operations by their count per action", () => {
+test("isSubset() compares sets of indeterminate operations by their count per action", async () => {
   const operations = Array.from({ length: 40 }, (_, i) => ({
     action: i % 4,
     invokedAt: i * 10,
     index: i,
   }));
   const anyKinds = fc.array(fc.nat(3), { maxLength: 9 });
-  fc.assert(
+  await fc.assert(
     fc.property(anyKinds, anyKinds, (one, other) => {
       const indeterminate = new IndeterminateOperations(operations);
       const usageOf = (kinds: readonly number[]) =>
@@ -138,7 +138,7 @@ test("enablingActions() finds the writes that could explain a read", () => {
   expect(enablingActions(machine, actions, actionOf("read", 4))).toEqual(new Set());
 });
 
-test("RegisterMachine makes the same state transitions as the model that it wraps", () => {
+test("RegisterMachine makes the same state transitions as the model that it wraps", async () => {
   const anyValue = fc.option(fc.nat(2));
   const anyCall = fc.oneof(
     fc.record({ f: fc.constantFrom("read", "write"), value: anyValue, known: fc.boolean() }),
@@ -149,7 +149,7 @@ test("RegisterMachine makes the same state transitions as the model that it wrap
     }),
   );
   for (const model of [casRegister("compat"), casRegister("strict")]) {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyCall, { maxLength: 12 }), (calls) => {
         const machine = new RegisterMachine(model);
         let state = 0;
@@ -169,10 +169,10 @@ test("RegisterMachine makes the same state transitions as the model that it wrap
   }
 });
 
-test("if isInfeasible() flags an operation, brute-force search confirms that the history is not linearizable", () => {
+test("if isInfeasible() flags an operation, brute-force search confirms that the history is not linearizable", async () => {
   const model = casRegister();
   let infeasible = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(anyHistory(true), (history) => {
       const machine = new RegisterMachine(model);
       const operations = operationsOf(history).filter(({ type }) => type !== "fail");

@@ -37,9 +37,9 @@ function transitiveClosure(graph: DependencyGraph): boolean[][] {
   return reached;
 }
 
-test("combines the dependency types of parallel edges and sorts edges by target", () => {
+test("combines the dependency types of parallel edges and sorts edges by target", async () => {
   const edge = fc.tuple(fc.nat(3), fc.nat(60), fc.constantFrom(WW, WR, RW));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(edge, { maxLength: 2000, size: "max" }), (added) => {
       const edges = new Edges(61);
       const expected = new Map<number, number>();
@@ -60,8 +60,8 @@ test("combines the dependency types of parallel edges and sorts edges by target"
   );
 });
 
-test("inducedSubgraph keeps only the edges that connect the selected vertices", () => {
-  fc.assert(
+test("inducedSubgraph keeps only the edges that connect the selected vertices", async () => {
+  await fc.assert(
     fc.property(EDGES, fc.uniqueArray(fc.nat(7), { minLength: 1 }), (edges, some) => {
       const members = some.toSorted((a, b) => a - b);
       const graph = graphOf(edges);
@@ -76,8 +76,8 @@ test("inducedSubgraph keeps only the edges that connect the selected vertices", 
   );
 });
 
-test("components() returns the sets of mutually reachable vertices", () => {
-  fc.assert(
+test("components() returns the sets of mutually reachable vertices", async () => {
+  await fc.assert(
     fc.property(EDGES, (edges) => {
       const graph = graphOf(edges);
       const reached = transitiveClosure(graph);
@@ -93,8 +93,8 @@ test("components() returns the sets of mutually reachable vertices", () => {
   );
 });
 
-test("detects cyclic graphs and reports only real cycles", () => {
-  fc.assert(
+test("detects cyclic graphs and reports only real cycles", async () => {
+  await fc.assert(
     fc.property(EDGES, (edges) => {
       const graph = graphOf(edges);
       const cycles = [anyCycle(graph, WW | WR | RW), anyNonadjacentCycle(graph, WW | WR)];

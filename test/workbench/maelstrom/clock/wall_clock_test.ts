@@ -122,9 +122,9 @@ describe("WallClock", () => {
 });
 
 describe("TimerQueue", () => {
-  it("orders timers by deadline, then by insertion", () => {
+  it("orders timers by deadline, then by insertion", async () => {
     const entry = fc.record({ dueNs: fc.nat({ max: LATEST_NS }), isCancelled: fc.boolean() });
-    fc.assert(fc.property(fc.array(entry), assertStableOrder));
+    await fc.assert(fc.property(fc.array(entry), assertStableOrder));
   });
 });
 

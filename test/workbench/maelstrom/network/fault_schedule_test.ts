@@ -117,8 +117,8 @@ function reachableSenders(
 describe("randomPartition", () => {
   const clusters = fc.record({ count: fc.integer({ min: 2, max: 12 }), seed: fc.string() });
 
-  it("blocks links in both directions for a two-way partition", () => {
-    fc.assert(
+  it("blocks links in both directions for a two-way partition", async () => {
+    await fc.assert(
       fc.property(clusters, ({ count, seed }) => {
         const nodes = Array.from({ length: count }, (_, i) => `n${i}`);
         const { cuts, what } = randomPartition(nodes, false, seededRandom(seed));
@@ -132,8 +132,8 @@ describe("randomPartition", () => {
     );
   });
 
-  it("blocks links in one direction for a one-way partition", () => {
-    fc.assert(
+  it("blocks links in one direction for a one-way partition", async () => {
+    await fc.assert(
       fc.property(clusters, ({ count, seed }) => {
         const nodes = Array.from({ length: count }, (_, i) => `n${i}`);
         const { cuts, what } = randomPartition(nodes, true, seededRandom(seed));

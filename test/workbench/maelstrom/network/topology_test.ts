@@ -42,8 +42,8 @@ test("a single-node cluster has no neighbor links in any topology", () => {
     expect(topologyOf(name, ["n7"])).toEqual(name === "line" ? {} : { n7: [] });
 });
 
-test("builds connected, symmetric graphs for every topology", () => {
-  fc.assert(
+test("builds connected, symmetric graphs for every topology", async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...TOPOLOGIES), fc.integer({ min: 2, max: 40 }), (name, count) => {
       const nodes = nodeNames(count);
       const graph = topologyOf(name, nodes);

@@ -70,12 +70,12 @@ describe("faultLanes", () => {
     ]);
   });
 
-  test("never draws overlapping bars for random fault schedules", () => {
+  test("never draws overlapping bars for random fault schedules", async () => {
     const time = integer({ min: 0, max: END_S });
     const faults = array(tuple(time, time, integer({ min: 0, max: 30 })), {
       maxLength: 60,
     });
-    assert(
+    await assert(
       property(faults, (intervals) => {
         const spans = intervals
           .map(([a, b, i]) => span("kill", Math.min(a, b), Math.max(a, b), [`n${i}`]))

@@ -59,12 +59,12 @@ test("truncates labels to fit and draws at most 12 operations", () => {
   expect(drawDiagram(long.slice(0, 2), new Map())[0]).toContain("x".repeat(30));
 });
 
-test("two bars overlap if and only if their operations were concurrent", () => {
+test("two bars overlap if and only if their operations were concurrent", async () => {
   const step = fc.record({
     process: fc.integer({ min: 0, max: 2 }),
     end: fc.constantFrom("ok" as const, "info" as const),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 1, maxLength: 16 }), (steps) => {
       const operations = operationsOf(historyOf(steps)).slice(0, 12);
       const bars = barsOf(operations);

@@ -20,8 +20,8 @@ function referenceStore(): (message: Message) => Fields {
   };
 }
 
-test("matches the reference model on random requests", () => {
-  fc.assert(
+test("matches the reference model on random requests", async () => {
+  await fc.assert(
     fc.property(fc.array(anyStoreRequest(), { maxLength: 60 }), (messages) => {
       const store = new LinKv();
       const reference = referenceStore();

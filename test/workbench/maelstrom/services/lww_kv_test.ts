@@ -37,18 +37,25 @@ function referenceStore(count: number): (message: Message, random: Random) => Co
   };
 }
 
-test.each([1, 2, 5])("matches a reference model that merges full states (%i replicas)", (count) => {
-  fc.assert(
-    fc.property(fc.array(anyStoreRequest(), { maxLength: 120 }), fc.string(), (messages, seed) => {
-      const store = new LwwKv(count);
-      const reference = referenceStore(count);
-      const random = seededRandom(seed);
-      const sameRandom = seededRandom(seed);
-      for (const message of messages)
-        expect(store.handle(message, random)).toEqual(reference(message, sameRandom));
-    }),
-  );
-});
+test.each([1, 2, 5])(
+  "matches a reference model that merges full states (%i replicas)",
+  async (count) => {
+    await fc.assert(
+      fc.property(
+        fc.array(anyStoreRequest(), { maxLength: 120 }),
+        fc.string(),
+        (messages, seed) => {
+          const store = new LwwKv(count);
+          const reference = referenceStore(count);
+          const random = seededRandom(seed);
+          const sameRandom = seededRandom(seed);
+          for (const message of messages)
+            expect(store.handle(message, random)).toEqual(reference(message, sameRandom));
+        },
+      ),
+    );
+  },
+);
 
 function write(value: Json): Message {
   return request("n0", { type: "write", key: "x", value });
@@ -100,8 +107,8 @@ describe("two replicas", () => {
   });
 });
 
-test("replicas converge after writes stop, as long as reads continue", () => {
-  fc.assert(
+test("replicas converge after writes stop, as long as reads continue", async () => {
+  await fc.assert(
     fc.property(fc.array(anyStoreRequest(), { maxLength: 60 }), fc.string(), (messages, seed) => {
       const store = new LwwKv(5);
       const random = seededRandom(seed);

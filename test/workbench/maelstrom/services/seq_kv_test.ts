@@ -158,8 +158,8 @@ const anyOperation: fc.Arbitrary<PlannedOperation> = fc.record({
   ago: fc.nat({ max: 3 }),
 });
 
-test("produces sequentially consistent histories for random operations", () => {
-  fc.assert(
+test("produces sequentially consistent histories for random operations", async () => {
+  await fc.assert(
     fc.property(fc.array(anyOperation, { maxLength: 120 }), fc.string(), (operations, seed) => {
       const clients = new Clients();
       const random = seededRandom(seed);

@@ -187,8 +187,8 @@ const PIECES = [
   "\u200b",
 ];
 
-it("censored text passes a second moderation check", () => {
-  fc.assert(
+it("censored text passes a second moderation check", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(...PIECES), { maxLength: 30 }), (pieces) => {
       const verdict = moderator.check(pieces.join(""));
       if (verdict.kind !== "censored") return;
