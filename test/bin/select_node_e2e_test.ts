@@ -67,6 +67,10 @@ function prepare(overrides: NodeJS.ProcessEnv = {}, script = "bin/prepare.mjs") 
   return spawnSync(process.execPath, [join(root, script)], { env, encoding: "utf8" });
 }
 
+function launch(env: NodeJS.ProcessEnv = {}) {
+  return prepare({ XDG_CACHE_HOME: join(root, "user"), ...env }, "bin/hearsay.mjs");
+}
+
 function linkTarget(): string {
   return realpathSync(join(root, "node_modules/.bin/node"));
 }
@@ -142,8 +146,6 @@ it("stops using the downloaded binary once the system's Node.js has been upgrade
 
 describe("the installed command", () => {
   beforeEach(() => rmSync(join(root, "cli"), { recursive: true }));
-  const launch = (env: NodeJS.ProcessEnv = {}) =>
-    prepare({ XDG_CACHE_HOME: join(root, "user"), ...env }, "bin/hearsay.mjs");
 
   it("downloads Node once, into the user's cache, and says so", () => {
     const { stdout, stderr } = launch();
