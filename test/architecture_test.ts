@@ -125,8 +125,9 @@ describe("project architecture", () => {
       }
     }
     expect(clients).toContain("lib/events.ts");
-    // These only ask a server about itself.
-    expect([...clients].filter((path) => !isIn(path, HASHED_DIRECTORIES)).sort()).toEqual([]);
+    const unhashed = [...clients].filter((path) => !isIn(path, HASHED_DIRECTORIES));
+    // The probe only asks a server about itself.
+    expect(unhashed).toEqual(["redis_server/probe.ts"]);
   });
 
   it("has no rule violations", () => {
