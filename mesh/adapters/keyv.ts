@@ -77,8 +77,8 @@ interface Write {
  *
  * @param options The options of Keyv and of the store.
  * @throws InvalidValueError if an option of the store is malformed, or if `options.ttl` is negative or
- *   not a finite number. `set` and `setMany` reject such a TTL in the same way. As everywhere in Keyv,
- *   0 means no expiry.
+ *   not a finite number. `set` and `setMany` reject such a TTL in the same way. A default TTL of 0 means
+ *   no expiry, but from Keyv 6.3 on, a write with a TTL of 0 deletes its key.
  */
 export function createKeyv(
   mesh: Mesh,

@@ -28,7 +28,7 @@ describe.each([
   );
 
   test.each([
-    ["a value that cannot be serialized", { toJSON: () => JSON.parse("{") as unknown }, 0],
+    ["a value that cannot be serialized", { toJSON: () => JSON.parse("{") as unknown }, TTL_MS],
     ["a TTL over the mesh's limit", "new", 2 ** 48],
   ])("reports %s and removes the old value", (_case, value, ttl) =>
     simulateMesh(async (sim) => {
