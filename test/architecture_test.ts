@@ -27,8 +27,8 @@ const WIRE_MODULES =
 function project(): Files {
   const paths = globSync(`{${SOURCES.join()},tools,test,bench,bin,docs}/**/*.{ts,mjs,js}`, {
     cwd: ROOT,
-    // The site and one benchmark have dependencies of their own.
-    exclude: ["tools/site/**", "bench/libp2p/node_modules/**"],
+    // The site and one benchmark have dependencies of their own, and the samples are users' files.
+    exclude: ["tools/site/**", "bench/libp2p/node_modules/**", "test/stored/*/**/*.mjs"],
   });
   const files = paths.map((path) => [
     path.replaceAll(sep, "/"),
