@@ -295,14 +295,14 @@ function hasFaults(settings: SettingValues): boolean {
 function batchesOf(combinations: readonly Combination[], options: ExperimentOptions): RunBatch[] {
   const { seeds: range, coverage = 1, real } = options;
   const seeds = Array.from({ length: countSeeds(range) }, (_, i) => range.first + i);
-  const keyOf = batchKeys(coverage);
+  const keysOf = batchKeys(coverage);
   return combinations.flatMap((combination): RunBatch[] => {
     const { series, settings } = combination.simulation;
     const simulated: RunBatch = {
       combination,
       mode: "simulated",
       seeds,
-      key: keyOf(series, settings),
+      ...keysOf(series, settings),
       command: shellCommand("hearsay sim", settingArguments(settings)),
     };
     if (real === undefined) return [simulated];
@@ -314,10 +314,10 @@ function batchesOf(combinations: readonly Combination[], options: ExperimentOpti
       ...(hosted === undefined ? [] : ["--hosted", String(hosted)]),
       ...(run === undefined ? [] : ["--run", run, "--again"]),
     ]);
-    const key = keyOf(series, hidden, [run, hosted, redis && redactRedisUrl(redis)]);
+    const keys = keysOf(series, hidden, [run, hosted, redis && redactRedisUrl(redis)]);
     return [
       simulated,
-      { combination, mode: "real", seeds: seeds.slice(0, realSeeds), key, command },
+      { combination, mode: "real", seeds: seeds.slice(0, realSeeds), ...keys, command },
     ];
   });
 }

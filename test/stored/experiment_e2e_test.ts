@@ -1,0 +1,121 @@
+/** Tests that `hearsay experiment` reads the journals of other releases, and replaces nothing. */
+import { appendFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+
+import type { ExperimentSummary } from "../../lab/charts/summary.ts";
+import { VERSION } from "../../lib/platform/version.ts";
+import { readCsv } from "../cli/experiment/support.ts";
+import { type CommandResult, hearsayInProcess } from "../cli/in_process.ts";
+import { tempDirectory } from "../support/hearsay.ts";
+import { copySamples, parseLines, readText } from "./support.ts";
+
+/** The options with which each journal was written. */
+const OPTIONS = {
+  secret:
+    "--protocol anti-entropy,forward.mjs --robots 4 --topology ring.txt --faults plan.json --loss 0,0.5 --seeds 2",
+  observed: "--protocol push-sum:rounds=3 --robots 4 --seeds 2",
+  stream: "--protocol flood --robots 4 --publish-every 100ms --words 3 --bandwidth 1Mbit --seeds 2",
+  real: "--robots 2 --seeds 1 --real",
+};
+
+type Name = keyof typeof OPTIONS;
+
+function repeat(name: Name, cwd: string, ...more: readonly string[]): Promise<CommandResult> {
+  const args = `experiment ${OPTIONS[name]} --out ${name}.csv --jobs 1 --json`.split(" ");
+  return hearsayInProcess([...args, ...more], { cwd });
+}
+
+function summaryOf({ stdout }: CommandResult): ExperimentSummary & { readonly hearsay: string } {
+  return JSON.parse(stdout) as never;
+}
+
+function readFiles(cwd: string): Record<string, string> {
+  return Object.fromEntries(readdirSync(cwd).map((name) => [name, readText(cwd, name)]));
+}
+
+/** Returns the rows of a CSV file without their commands, which follow today's options. */
+function readRows(cwd: string, file: string): object[] {
+  return readCsv(cwd, file).rows.map((cells) => ({ ...cells, command: undefined }));
+}
+
+/** Copies the samples, and adds the page, whose content no command reads. */
+function copyWithPage(): string {
+  const cwd = copySamples("0.1.0/experiment");
+  writeFileSync(join(cwd, "observed.html"), "the stored page");
+  return cwd;
+}
+
+test.for(Object.keys(OPTIONS) as Name[])(
+  "the journal %s.jsonl gives back every row of the CSV files that it once gave",
+  async (name) => {
+    const cwd = copySamples("0.1.0/experiment");
+    const journal = readText(cwd, `${name}.jsonl`);
+    const tables = readdirSync(cwd).filter((file) => file.match(`^${name}.*csv$`));
+    const stored = tables.map((file) => readRows(cwd, file));
+    for (const file of tables) rmSync(join(cwd, file));
+    const result = await repeat(name, cwd);
+    expect(result.code, result.stderr).toBe(0);
+    expect(tables.map((file) => readRows(cwd, file))).toMatchObject(stored);
+    expect(readText(cwd, `${name}.jsonl`)).toBe(journal);
+    // The coverage curves are only in the summary and on the page.
+    const { hearsay, combinations } = summaryOf(result);
+    const curves = parseLines<{ coverageMs?: number[] }>(journal)
+      .map(({ coverageMs = [] }) => coverageMs.join())
+      .filter(Boolean);
+    const shown = combinations.flatMap((each) => each.coverageSampleMs ?? []).map(String);
+    expect(shown.filter(Boolean).sort()).toEqual(curves.sort());
+    expect(hearsay).toBe("0.1.0");
+  },
+);
+
+test.for([
+  ["the same options", [], 0],
+  ["fewer seeds", ["--seeds", "1"], 0],
+  ["more seeds", ["--seeds", "3"], 2],
+  ["other settings", ["--loss", "0.1"], 2],
+] as const)("with %s, the results of an older release stay as they are", async ([, more, exit]) => {
+  const cwd = copyWithPage();
+  // This release would complete such a line in a journal of its own.
+  appendFileSync(join(cwd, "observed.jsonl"), '{"id":"cut sho');
+  const before = readFiles(cwd);
+  const { code, stderr } = await repeat("observed", cwd, ...more);
+  expect(code).toBe(exit);
+  for (const part of ["observed.jsonl", "0.1.0", VERSION, "--out", "--again"])
+    expect(stderr).toContain(part);
+  expect(readFiles(cwd)).toEqual(before);
+});
+
+test("--again replaces the results of an older release with this one's", async () => {
+  const cwd = copyWithPage();
+  const [, ...stored] = parseLines(readText(cwd, "observed.jsonl"));
+  expect(summaryOf(await repeat("observed", cwd, "--again")).hearsay).toBe(VERSION);
+  for (const { id } of stored) expect(readText(cwd, "observed.jsonl")).not.toContain(id);
+  expect(readText(cwd, "observed.html")).not.toBe("the stored page");
+});
+
+test("a journal with an unknown header is refused and left untouched", async () => {
+  const cwd = copyWithPage();
+  const journal = readText(cwd, "observed.jsonl").replace("}", ',"layout":2}');
+  writeFileSync(join(cwd, "observed.jsonl"), journal);
+  const before = readFiles(cwd);
+  expect((await repeat("observed", cwd)).code).toBe(2);
+  expect(readFiles(cwd)).toEqual(before);
+});
+
+test("changed code repeats the runs within a release, and another release reads the latest", async () => {
+  const cwd = tempDirectory();
+  const path = join(cwd, "observed.jsonl");
+  const header = { format: "hearsay-experiment", hearsay: VERSION, codeHash: "earlier" };
+  const stored = readText(import.meta.dirname, "0.1.0/experiment/observed.jsonl");
+  const earlier = stored.replace(/.*/, JSON.stringify(header));
+  writeFileSync(path, earlier);
+  const measured = summaryOf(await repeat("observed", cwd));
+  expect(measured).toMatchObject({ hearsay: VERSION, combinations: [{ runs: 2 }] });
+  expect(readText(path).slice(0, earlier.length)).toBe(earlier);
+
+  writeFileSync(path, readText(path).replaceAll(`"${VERSION}"`, '"99.0.0"'));
+  const before = readFiles(cwd);
+  expect(summaryOf(await repeat("observed", cwd))).toEqual({ ...measured, hearsay: "99.0.0" });
+  expect(readFiles(cwd)).toEqual(before);
+});
