@@ -23,6 +23,7 @@ import { testInVirtualTime } from "../../workbench/maelstrom/run/run_test.ts";
 import { combineSeeds, UNTESTED } from "../../workbench/maelstrom/report/coverage.ts";
 import { failureReport } from "../../workbench/maelstrom/report/failure_report.ts";
 import { reportPath } from "../../workbench/maelstrom/report/failure_summary.ts";
+import { compareWithRecording } from "../../lib/simulation/outcome.ts";
 import { cutShortRemark } from "../../lib/simulation/shrinking.ts";
 import type { SmallestCase } from "../../workbench/maelstrom/page/sections.ts";
 import type { SmallestFailure } from "../../workbench/maelstrom/report/failure_lines.ts";
@@ -128,12 +129,14 @@ class TestCommand {
     const completed = await this.#runWithProgress(target, plan, (options) =>
       this.#runAndSave({ ...options, script }, { command: replayCommand, replayed }),
     );
-    this.#print(completed, undefined);
+    const traceHash = completed.tested.trace;
+    const sameTrace = traceHash === trace;
+    this.#print(completed, undefined, { sameTrace });
     const { valid } = completed.tested.outcome;
     if (this.#flags.json === true || this.#signal.aborted) return valid;
+    printText(`${compareWithRecording(replayed, { traceHash })}\n`);
     if (valid === true) printText(`The saved failure (${clip(anomaly)}) no longer occurs.\n`);
-    else if (completed.tested.trace !== trace)
-      printText("The changed code does not pass the saved test either.\n");
+    else if (!sameTrace) printText("The changed code does not pass the saved test either.\n");
     return valid;
   }
 
@@ -241,7 +244,11 @@ class TestCommand {
     return describeSmallest(shrunk, program);
   }
 
-  #print(completed: SingleRunResult, smallest: SmallestFailure | undefined): void {
+  #print(
+    completed: SingleRunResult,
+    smallest: SmallestFailure | undefined,
+    replay?: { readonly sameTrace: boolean },
+  ): void {
     this.#progress.close();
     const { tested, directory } = completed;
     if (this.#flags.json === true) {
@@ -250,6 +257,7 @@ class TestCommand {
       const result = {
         ...(outcome.results as object),
         trace,
+        ...replay,
         directory: directory ?? null,
         report,
       };

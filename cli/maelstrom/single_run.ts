@@ -94,8 +94,12 @@ export interface SaveOptions {
   readonly replayed?: SavedCase;
 }
 
-/** The contents of case.json, except for its header and the path of the module. */
-type SavedCase = Pick<TestReplay, "plan" | "script" | "anomaly" | "trace">;
+/**
+ * The contents of case.json, without the path of the module. A copy keeps the release that recorded
+ * its trace.
+ */
+type SavedCase = Pick<TestReplay, "plan" | "script" | "anomaly" | "trace"> &
+  Partial<Pick<TestReplay, "hearsay">>;
 
 /** Runs a test and saves its artifacts in a new directory under `store`. */
 export async function runAndSave(
@@ -150,12 +154,12 @@ export async function runAndSave(
 export async function saveCase(
   directory: string,
   module: string,
-  { plan, script, anomaly, trace }: SavedCase,
+  { plan, script, anomaly, trace, hearsay }: SavedCase,
 ): Promise<void> {
   // The path is resolved from the real directory, which differs if the store is a symbolic link.
   const path = relative(await realpath(directory), await realpath(module));
   const replay = { plan, script, module: path.replaceAll(sep, "/"), anomaly, trace };
-  await writeReplay(join(directory, "case.json"), replayText(TEST_REPLAY, replay));
+  await writeReplay(join(directory, "case.json"), replayText(TEST_REPLAY, replay, hearsay));
 }
 
 /** Formats the history as Jepsen does, with nemesis events interleaved between operations. */

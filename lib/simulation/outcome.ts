@@ -132,8 +132,8 @@ export function describeRefusal(seed: string, { what }: Violation): string {
 
 /** Returns whether a replay has the recorded trace, and the likely reason if it does not. */
 export function compareWithRecording(
-  replay: ScenarioReplay,
-  { traceHash, redis }: SimulationOutcome,
+  replay: Pick<ScenarioReplay, "trace" | "hearsay" | "node" | "redis">,
+  { traceHash, redis }: Pick<SimulationOutcome, "traceHash" | "redis">,
 ): string {
   const { trace, hearsay, node = process.version } = replay;
   const servers =

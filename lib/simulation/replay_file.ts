@@ -134,12 +134,17 @@ const NOUNS: Readonly<Record<string, string>> = {
   object: "an object",
 };
 
-/** Serializes a replay file as human-readable JSON. */
+/**
+ * Serializes a replay file as human-readable JSON.
+ *
+ * @param hearsay The release that recorded the trace.
+ */
 export function replayText<T extends object>(
   { kind }: ReplayFormat<T>,
   replay: Omit<T, keyof typeof header | "kind"> & { readonly trace: string },
+  hearsay: string = VERSION,
 ): string {
-  return `${formatJson({ version: FILE_VERSION, kind, hearsay: VERSION, ...replay })}\n`;
+  return `${formatJson({ version: FILE_VERSION, kind, hearsay, ...replay })}\n`;
 }
 
 /**
