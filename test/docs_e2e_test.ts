@@ -22,6 +22,7 @@ import {
   linksOf,
 } from "./support/markdown.ts";
 import { createProgram } from "../cli/main.ts";
+import { VERSION } from "../lib/platform/version.ts";
 import { SOURCES } from "./support/architecture.ts";
 import { byTier } from "./support/runs.ts";
 import { shellHazardsOf } from "./support/shell_hazards.ts";
@@ -62,7 +63,8 @@ function read(path: string): string {
 }
 
 describe.each(pages)("%s", (page) => {
-  const text = read(page);
+  // The first column of the changelog names what no longer exists.
+  const text = page === "CHANGELOG.md" ? read(page).replaceAll(/^\|[^|]*/gm, "") : read(page);
 
   it("has no broken links", () => {
     const broken = linksOf(text).filter((link) => {
@@ -104,6 +106,21 @@ describe.each(pages)("%s", (page) => {
     // The docs use HEARSAY_SOME_NAME as a placeholder.
     expect(unknown.filter((name) => name !== "HEARSAY_SOME_NAME")).toEqual([]);
   });
+});
+
+it("the changelog has a section for this version, and a step for each removed interface", () => {
+  const changelog = read("CHANGELOG.md");
+  expect(changelog).toContain(`\n## ${VERSION}\n`);
+  const steps = [
+    ["sim --out", "--save-failure"],
+    ["64 words", "--words 64"],
+    ["hearsay/redis", "hearsay/udp"],
+    ["chat --redis", "--peers"],
+    ["robotId", "string"],
+    ["npm run playground", "hearsay playground"],
+  ];
+  for (const [before, now] of steps)
+    expect(changelog).toMatch(new RegExp(`^\\|.*${before}.* \\| .*${now}`, "m"));
 });
 
 it("no page, example or manifest sets a password, key or token that its readers would share", () => {
