@@ -34,7 +34,7 @@ export default {
             handlers.onFileRead({ result: result.filter(isOriginal) } as never),
         });
 
-      // Vite never transforms the sources, even on Node 22, where it loads the test files.
+      // Node loads the sources, so Vite never transforms them.
       override transformFile: V8CoverageProvider["transformFile"] = (url, project, environment) =>
         super.transformFile(url, project, environment, false);
 
