@@ -10,6 +10,9 @@ import { flipBits, randomize, pad, truncate } from "../../lib/faults/corruption.
 
 setFlagsFromString("--expose-gc");
 const collectGarbage = runInNewContext("gc") as () => void;
+// V8 rejects code that was cached under other flags. If this one stayed set, every later module and
+// thread of this worker would be compiled again, and would replace the entry that others can use.
+setFlagsFromString("--no-expose-gc");
 
 /**
  * Returns heap and buffer usage after garbage collection. To include an object in the measurement,
