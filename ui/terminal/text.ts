@@ -21,7 +21,7 @@ let stringWidth: ((text: string) => number) | undefined;
 const ESC = "\u001b";
 const CSI_SEQUENCE = new RegExp(`${ESC}\\[[0-?]*[ -/]*[@-~]`, "g");
 
-const graphemes = new Intl.Segmenter("en", { granularity: "grapheme" });
+let graphemes: Intl.Segmenter | undefined;
 
 /** Strips escape sequences and control characters. */
 export function plainText(text: string): string {
@@ -45,6 +45,8 @@ export function textWidth(text: string): number {
 
 /** Returns the longest prefix of `text` that fits in the given width. */
 export function headOf(text: string, columns: number): string {
+  // Create the segmenter lazily, because loading its Unicode data would slow down CLI startup.
+  graphemes ??= new Intl.Segmenter("en", { granularity: "grapheme" });
   let head = "";
   let width = 0;
   for (const { segment } of graphemes.segment(text)) {
