@@ -4,6 +4,7 @@
  * @module
  */
 import { dirname, isAbsolute, join, normalize } from "node:path";
+import { getHeapStatistics } from "node:v8";
 import { PROTOCOL_ERROR } from "../../lib/simulation/exceptions.ts";
 import { loadSimulator } from "../../lab/sweep/load_simulator.ts";
 import { SimThread, type SimThreadOptions, WorkerExitError } from "../../lab/sweep/sim_thread.ts";
@@ -42,6 +43,7 @@ export async function prepareLocalRun(
 ): Promise<SimulateAsync<RobotScenario>> {
   const { simulate } = await loadSimulator(options.simulator?.href);
   if (isAntiEntropy(scenario.protocol)) return simulate;
+  if (report === undefined && isSafeOnThisThread(options)) return simulate;
   const thread = new SimThread({ ...options, isMuted: true });
   const attempt = async (checksShow: boolean): Promise<void> => {
     const { outcome } = await thread
@@ -99,4 +101,10 @@ export function loadRecordedProtocol(
       2,
     );
   }
+}
+
+/** Returns whether a run has only built-in code, which cannot hang, and fits into the free heap. */
+function isSafeOnThisThread({ simulator, protocolSource, heapMb }: SimThreadOptions): boolean {
+  if (simulator !== undefined || protocolSource !== undefined || heapMb === undefined) return false;
+  return heapMb * 2 ** 20 <= getHeapStatistics().total_available_size;
 }
