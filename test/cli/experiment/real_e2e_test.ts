@@ -9,6 +9,7 @@ import { hearsay, startHearsay, tempDirectory } from "../../support/hearsay.ts";
 import { waitFor } from "../../support/mesh_command.ts";
 import { freshRun, redisUrl, startRedis } from "../../support/redis.ts";
 import { LONG } from "../../support/runs.ts";
+import { hearsayInProcess } from "../in_process.ts";
 import {
   argumentsFor,
   type CsvRecord,
@@ -30,7 +31,7 @@ async function realRows(
 }
 
 async function statusOf(run: string, url = redisUrl()): Promise<string> {
-  return (await hearsay(["status", run, "--json", "--redis", url])).stdout;
+  return (await hearsayInProcess(["status", run, "--json", "--redis", url])).stdout;
 }
 
 function resultIn(row: CsvRecord): RunResult {
