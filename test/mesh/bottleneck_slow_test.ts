@@ -63,11 +63,9 @@ async function expectIdle(sim: MeshSimulation, nodes: Mesh[], queue: Bottleneck)
 }
 
 for (const [rows, tier] of byTier(
+  [[20, 150, Infinity]],
   [
     [50, 750, Infinity],
-    [20, 150, Infinity],
-  ],
-  [
     [50, 750, 200],
     [50, 400, Infinity],
     [50, 400, 200],

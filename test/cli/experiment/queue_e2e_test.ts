@@ -156,39 +156,41 @@ test("experiments of every kind share a worker, and get the results of local one
   for (const [queued, flags] of experiments) await expectLocalResult(queued, flags);
 });
 
-test(
-  "1,000 runs survive a killed, a frozen and a late worker, and the loss of Redis",
-  REQUIRES_POSIX,
-  async () => {
-    const server = await startRedis();
-    const { url, port } = server;
-    const redis = await openRedis(url);
-    const flags = `${SCRIPTED} --seeds 1000`;
-    const queued = startQueued(url, flags);
-    await printed(queued, "there is no worker");
-    const workers = [startHeldWorker(url), startHeldWorker(url), startHeldWorker(url)] as const;
-    const [killed, frozen, slow] = await Promise.all(workers);
-    killed.process.kill("SIGKILL");
-    frozen.process.kill("SIGSTOP");
-    await expireLocks(redis);
-    // The slow worker has lost its lock too. It starts over, and holds up the end of the experiment.
-    await eventually(() => readFileSync(join(slow.cwd, "held"), "utf8") === "xx");
-    const late = startWorker(url, "--host-name late");
-    await printed(queued, "a worker on late has joined with 1 thread");
-    await eventually(() => countRows(queued) === 999);
+// Even the smaller experiment has more runs than the queue holds for its four workers.
+for (const [rows, tier] of byTier([300], [1000]))
+  test.each(rows)(
+    "%i runs survive a killed, a frozen and a late worker, and the loss of Redis",
+    { ...REQUIRES_POSIX, ...tier },
+    async (seeds) => {
+      const server = await startRedis();
+      const { url, port } = server;
+      const redis = await openRedis(url);
+      const flags = `${SCRIPTED} --seeds ${seeds}`;
+      const queued = startQueued(url, flags);
+      await printed(queued, "there is no worker");
+      const workers = [startHeldWorker(url), startHeldWorker(url), startHeldWorker(url)] as const;
+      const [killed, frozen, slow] = await Promise.all(workers);
+      killed.process.kill("SIGKILL");
+      frozen.process.kill("SIGSTOP");
+      await expireLocks(redis);
+      // The slow worker has lost its lock too. It starts over, and holds up the end of the experiment.
+      await eventually(() => readFileSync(join(slow.cwd, "held"), "utf8") === "xx");
+      const late = startWorker(url, "--host-name late");
+      await printed(queued, "a worker on late has joined with 1 thread");
+      await eventually(() => countRows(queued) === seeds - 1);
 
-    await server.stop();
-    await printed(queued, "Redis is not responding");
-    for (const worker of [frozen, slow]) release(worker);
-    frozen.process.kill("SIGCONT");
-    await startRedis({ port });
-    await queued.finished;
-    expect(queued.stderr()).toContain("Redis has lost data");
-    expect(countRows(queued)).toBe(1000);
-    await expectLocalResult(queued, flags);
-    for (const worker of [frozen, slow, late]) expect(worker.process.exitCode).toBeNull();
-  },
-);
+      await server.stop();
+      await printed(queued, "Redis is not responding");
+      for (const worker of [frozen, slow]) release(worker);
+      frozen.process.kill("SIGCONT");
+      await startRedis({ port });
+      await queued.finished;
+      expect(queued.stderr()).toContain("Redis has lost data");
+      expect(countRows(queued)).toBe(seeds);
+      await expectLocalResult(queued, flags);
+      for (const worker of [frozen, slow, late]) expect(worker.process.exitCode).toBeNull();
+    },
+  );
 
 test(
   "Ctrl-C returns a worker's run, and removes all of an experiment's runs",

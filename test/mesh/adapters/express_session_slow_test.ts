@@ -9,7 +9,7 @@ import { text } from "node:stream/consumers";
 import { expect, test } from "vitest";
 
 import { simulate, type Simulation } from "../../../workbench/programs/mod.ts";
-import { FIRST_SEED, LONG, runs } from "../../support/runs.ts";
+import { byTier, FIRST_SEED, LONG, runs } from "../../support/runs.ts";
 
 /** The documented time within which servers are up to date again after a partition has healed. */
 const RECOVERY_MS = 10_000;
@@ -317,16 +317,21 @@ async function sessionsTest(sim: Simulation, bug = ""): Promise<void> {
   for (const server of cluster.servers) sim.crash(server);
 }
 
-test(
-  "no fault undoes a logout, stalls a login or causes an undocumented stale read",
-  async () => {
-    const options = { seed: FIRST_SEED, seeds: runs(4, 500), out: false } as const;
-    const { counters } = await simulate(options, sessionsTest);
-    expect(counters["checked reads"]).toBeGreaterThan(100 * options.seeds);
-    expect(counters["full stores"]).toBe(options.seeds / 2);
-  },
-  runs(240_000, 7_200_000),
-);
+// Seeds 2 and 3 together have a full store and a spacious one, and two servers as well as three.
+for (const [rows, tier] of byTier(
+  [{ seed: FIRST_SEED + 1, seeds: 2 }],
+  [{ seed: FIRST_SEED, seeds: runs(4, 500) }],
+))
+  test.each(rows)(
+    "no fault undoes a logout, stalls a login or causes an undocumented stale read in $seeds seeds",
+    { ...tier, timeout: runs(240_000, 7_200_000) },
+    async (range) => {
+      const options = { ...range, out: false } as const;
+      const { counters } = await simulate(options, sessionsTest);
+      expect(counters["checked reads"]).toBeGreaterThan(100 * options.seeds);
+      expect(counters["full stores"]).toBe(options.seeds / 2);
+    },
+  );
 
 test("notices the eviction of a session whose cookie came back in time", LONG, async () => {
   const options = { seed: 2, seeds: 1, out: false } as const;

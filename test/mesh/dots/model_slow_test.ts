@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 import { applyEdit, editsOf } from "../../simulation/mutants/mutant.ts";
-import { NIGHTLY, runs } from "../../support/runs.ts";
+import { byTier, NIGHTLY, runs } from "../../support/runs.ts";
 import { MUTANTS, RENEWAL_MUTANTS, ROLL_CALL_MUTANTS } from "./model/mutants.ts";
 
 function modelCheck(...args: string[]): Promise<string[]> {
@@ -23,11 +23,19 @@ function modelCheck(...args: string[]): Promise<string[]> {
   });
 }
 
-test("every reachable state of three replicas matches the specification", async () => {
-  const passed = expect.stringMatching(/: \d{5,} states, no violation$/);
-  const timed = expect.stringMatching(/^(renewals|roll calls), .*: \d{3,} states, no violation$/);
-  expect(await modelCheck("--depth", String(runs(5, 6)))).toEqual([passed, passed, timed, timed]);
-});
+// The digits are the least that the numbers of states may have, without and with time.
+for (const [rows, tier] of byTier([[4, 4, 2]], [[runs(5, 6), 5, 3]]))
+  test.each(rows)(
+    "every state that three replicas reach in %i steps matches the specification",
+    tier,
+    async (depth, digits, timedDigits) => {
+      const passed = expect.stringMatching(`: \\d{${digits},} states, no violation$`);
+      const timed = expect.stringMatching(
+        `^(renewals|roll calls), .*: \\d{${timedDigits},} states, no violation$`,
+      );
+      expect(await modelCheck("--depth", String(depth))).toEqual([passed, passed, timed, timed]);
+    },
+  );
 
 const ALL_MUTANTS = [...MUTANTS, ...RENEWAL_MUTANTS, ...ROLL_CALL_MUTANTS];
 

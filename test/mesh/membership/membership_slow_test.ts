@@ -67,35 +67,43 @@ test("members discover each other through a single seed peer", () =>
     expect(events.filter((event) => event.endsWith("joined"))).toHaveLength(9);
   }));
 
-test.each([
-  [1, 10, 10_000, seeds(3, 1000)],
-  [1, runs(30, 100), 15_000, seeds(1, 50)],
-  [2, 3, 10_000, seeds(3, 1000)],
-  [3, 5, 13_000, seeds(3, 1000)],
-  [9, 10, 25_000, seeds(3, 1000)],
-])("detects the failure of %i of %i members within %i ms", async (deaths, count, maxMs, all) => {
-  for (const seed of all) {
-    const measureDetectionMs = async (sim: MeshSimulation): Promise<number> => {
-      const first = await startSeed(sim);
-      const openedAtMs = sim.nowMs();
-      const nodes = await growMesh(sim, first, count);
-      // A node that was slow to find its peers gives its seed more time for the next 30 seconds.
-      if (sim.nowMs() - openedAtMs > 250) await sim.sleep(30_000);
-      await sim.sleep(2000 + 2000 * seededRandom(seed)());
-      const dead = nodes.splice(0, deaths);
-      const logs = nodes.map(recordEvents);
-      const startMs = sim.nowMs();
-      for (const { id } of dead) sim.kill(id);
-      await sim.until(() =>
-        logs.every((log) => dead.every(({ id }) => log.includes(`${id} failed`))),
-      );
-      return sim.nowMs() - startMs;
-    };
-    expect(await simulateMesh(measureDetectionMs, { seed }), `seed ${seed}`).toBeLessThanOrEqual(
-      maxMs,
-    );
-  }
-});
+for (const [rows, tier] of byTier<[deaths: number, count: number, maxMs: number, seeds: string[]]>(
+  [
+    [1, 10, 10_000, seeds(3, 1000)],
+    [2, 3, 10_000, seeds(3, 1000)],
+    [3, 5, 13_000, seeds(3, 1000)],
+    [9, 10, 25_000, seeds(3, 1000)],
+  ],
+  [[1, runs(30, 100), 15_000, seeds(1, 50)]],
+))
+  test.each(rows)(
+    "detects the failure of %i of %i members within %i ms",
+    tier,
+    async (deaths, count, maxMs, all) => {
+      for (const seed of all) {
+        const measureDetectionMs = async (sim: MeshSimulation): Promise<number> => {
+          const first = await startSeed(sim);
+          const openedAtMs = sim.nowMs();
+          const nodes = await growMesh(sim, first, count);
+          // A node that was slow to find its peers gives its seed more time for the next 30 seconds.
+          if (sim.nowMs() - openedAtMs > 250) await sim.sleep(30_000);
+          await sim.sleep(2000 + 2000 * seededRandom(seed)());
+          const dead = nodes.splice(0, deaths);
+          const logs = nodes.map(recordEvents);
+          const startMs = sim.nowMs();
+          for (const { id } of dead) sim.kill(id);
+          await sim.until(() =>
+            logs.every((log) => dead.every(({ id }) => log.includes(`${id} failed`))),
+          );
+          return sim.nowMs() - startMs;
+        };
+        expect(
+          await simulateMesh(measureDetectionMs, { seed }),
+          `seed ${seed}`,
+        ).toBeLessThanOrEqual(maxMs);
+      }
+    },
+  );
 
 for (const [rows, tier] of byTier([20], [50]))
   test.each(rows)(
@@ -120,11 +128,12 @@ for (const [rows, tier] of byTier([20], [50]))
 
 // All nodes share one heap, and each holds about 5 kB per member. 1,000 nodes would exceed Node's
 // default heap limit.
-test.each([runs(50, 500)])("%i nodes that join at once discover each other within 10 s", (count) =>
-  simulateMesh(async (sim) => {
-    expect(areConnected(await startMesh(sim, count))).toBe(true);
-  }),
-);
+for (const [rows, tier] of byTier([20], [runs(50, 500)]))
+  test.each(rows)("%i nodes that join at once discover each other within 10 s", tier, (count) =>
+    simulateMesh(async (sim) => {
+      expect(areConnected(await startMesh(sim, count))).toBe(true);
+    }),
+  );
 
 test.each([runs(20, 50)])(
   "idle traffic per node grows at most 1.5x from 5 to %i nodes",

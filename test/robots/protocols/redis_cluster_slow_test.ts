@@ -13,7 +13,7 @@ import type { ExperimentSummary } from "../../../lab/charts/summary.ts";
 import type { GossipResult } from "../../../lib/gossip/result.ts";
 import { hearsayInProcess } from "../../cli/in_process.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
-import { runs } from "../../support/runs.ts";
+import { byTier, runs } from "../../support/runs.ts";
 
 const RECORD = JSON.parse(
   readFileSync(new URL("../../../docs/results/redis_cluster.json", import.meta.url), "utf8"),
@@ -60,20 +60,25 @@ test("has the spread of single failures that the guide states", () => {
   expect(ratios.filter((ratio) => ratio > 1.5).length / ratios.length).toBeCloseTo(1 / 3, 1);
 });
 
-test.for(RECORD.clusters)(
-  "predicts $masters real masters with a node timeout of $timeoutMs ms within 12%",
-  async (cluster) => {
-    // Small clusters vary the most, and cost the least.
-    const seeds = Math.ceil(runs(200, 2000) / cluster.masters);
-    const { stdout } = await hearsayInProcess(
-      ["experiment", ...predictionOptions(cluster), `--seeds=${seeds}`, "--jobs=1", "--json"],
-      { cwd: tempDirectory() },
-    );
-    const { estimates } = (JSON.parse(stdout) as ExperimentSummary).combinations[0]!;
-    const rows = compareWithRecord(estimates, cluster, RECORD.server);
-    expect(rows.filter((row) => !meetsTarget(row))).toEqual([]);
-  },
-);
+for (const [rows, tier] of byTier(
+  RECORD.clusters.filter(({ masters }) => masters < 50),
+  RECORD.clusters.filter(({ masters }) => masters >= 50),
+))
+  test.for(rows)(
+    "predicts $masters real masters with a node timeout of $timeoutMs ms within 12%",
+    tier,
+    async (cluster) => {
+      // Small clusters vary the most, and cost the least.
+      const seeds = Math.ceil(runs(200, 2000) / cluster.masters);
+      const { stdout } = await hearsayInProcess(
+        ["experiment", ...predictionOptions(cluster), `--seeds=${seeds}`, "--jobs=1", "--json"],
+        { cwd: tempDirectory() },
+      );
+      const { estimates } = (JSON.parse(stdout) as ExperimentSummary).combinations[0]!;
+      const comparisons = compareWithRecord(estimates, cluster, RECORD.server);
+      expect(comparisons.filter((row) => !meetsTarget(row))).toEqual([]);
+    },
+  );
 
 test("reports the rate of the bytes that the simulator counts after the warm-up", async () => {
   const warmUp = await observe("", "timeoutMs=3000:rounds=60");
