@@ -25,6 +25,12 @@ const SEMI_SPACE_MB_MAX = 64;
  */
 const GROUP_FLAGS = ["--heap-growing-percent=50"];
 
+/**
+ * Smallest group that gets these flags. They make V8 reject the code cache of Node's own modules,
+ * which slows down startup by half, and a smaller group has little heap to save.
+ */
+const LARGE_GROUP_ROBOTS_MIN = 100;
+
 const PROGRAM = fileURLToPath(new URL("../../robots/main.ts", import.meta.url));
 
 let bundle: RobotBundle | undefined;
@@ -47,7 +53,7 @@ export function robotProgram(robots = 1): { args: string[]; env: Record<string, 
     args: [
       // With a small semi-space, Yarn Plug'n'Play takes twice as long to load the program.
       ...(process.versions["pnp"] === undefined ? [`--max-semi-space-size=${semiSpaceMb}`] : []),
-      ...(robots > 1 ? GROUP_FLAGS : []),
+      ...(robots >= LARGE_GROUP_ROBOTS_MIN ? GROUP_FLAGS : []),
       bundle?.exists ? bundle.path : PROGRAM,
     ],
     env: {
