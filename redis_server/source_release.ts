@@ -11,7 +11,6 @@ import { join } from "node:path";
 import { pluralize } from "../lib/format.ts";
 import { findOnPath } from "../lib/platform/executable.ts";
 import type { ProgramInstaller } from "./cache.ts";
-import { download, parseHttpUrl } from "./download.ts";
 import { runTool, stallTimeoutMs } from "./tool.ts";
 
 /** The release to build. https://github.com/valkey-io/valkey-hashes publishes its URL and hash. */
@@ -54,6 +53,8 @@ export async function downloadRelease(
   progress: (step: string, done?: string) => void,
 ): Promise<ProgramInstaller> {
   const compiler = await findCompiler(env);
+  // Import lazily, because node:http would slow down the start of every command that uses Redis.
+  const { download, parseHttpUrl } = await import("./download.ts");
   const { version, directoryUrl, sha256 } = VALKEY;
   const file = `${version}.tar.gz`;
   const url = parseHttpUrl("HEARSAY_REDIS_MIRROR", env["HEARSAY_REDIS_MIRROR"] || directoryUrl);
