@@ -3,10 +3,12 @@
  *
  * @module
  */
+import { access, constants, mkdir } from "node:fs/promises";
 import { resolve } from "node:path";
 
 import { formatDuration } from "../lib/format.ts";
 import { booleanFromEnv } from "../lib/platform/environment.ts";
+import { RUNS_FROM_SOURCE } from "../lib/platform/paths.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import { OldRedisError, type RedisBinary } from "./binary.ts";
 import type { RedisContainer } from "./container.ts";
@@ -145,6 +147,7 @@ async function fromFirstSource<T>(
   const context = { env, cached: resolve(cacheDir, "redis"), progress: reporter.update };
   let hasOldPackage = hasOldRedisPackage();
   let isAnnounced = false;
+  let cacheProblem: string | undefined;
   for (const { name, kind, find, get } of sources) {
     const paths = find(context);
     if (paths.length === 0) tried.push(`${name}: not found`);
@@ -154,6 +157,7 @@ async function fromFirstSource<T>(
       isAnnounced = true;
     }
     for (const path of paths) {
+      if (kind === "download" && (cacheProblem ??= await checkCache(cacheDir))) break;
       try {
         return await use(await get(path, context));
       } catch (error) {
@@ -168,7 +172,19 @@ async function fromFirstSource<T>(
   }
   const allowDownload = mayDownload(options);
   const machine = { env, platform: process.platform, allowDownload, hasOldPackage };
-  throw new UserError(noRedisMessage(tried, machine, needsExecutable));
+  throw new UserError(cacheProblem ?? noRedisMessage(tried, machine, needsExecutable));
+}
+
+/** Says why nothing can be downloaded into the cache, or returns `undefined` if it is writable. */
+async function checkCache(cacheDir: string): Promise<string | undefined> {
+  try {
+    await mkdir(cacheDir, { recursive: true });
+    await access(cacheDir, constants.W_OK);
+    return undefined;
+  } catch (error) {
+    const advice = RUNS_FROM_SOURCE ? "" : ", or set XDG_CACHE_HOME to a writable directory";
+    return `cannot fetch Redis: ${(error as Error).message}; install one${advice}`;
+  }
 }
 
 function mayDownload({ allowDownload, env }: FindOptions): boolean {

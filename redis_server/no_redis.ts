@@ -36,15 +36,17 @@ export function noRedisMessage(
   machine: Machine,
   needsExecutable = false,
 ): string {
-  const consent = needsExecutable ? "set HEARSAY_DOWNLOAD_REDIS=1" : "pass --download-redis";
   const alternative = needsExecutable ? "put one on PATH" : "pass --redis redis://host:6379";
   return (
-    `cannot find or start a Redis server (version ${REDIS_VERSION_MIN} or later): ${advice(machine, consent)}, ` +
+    `cannot find or start a Redis server (version ${REDIS_VERSION_MIN} or later): ${advice(machine)}, ` +
     `or ${alternative} (tried ${tried.join("; ")})`
   );
 }
 
-function advice({ env, platform, allowDownload, hasOldPackage }: Machine, consent: string): string {
+function advice({ env, platform, allowDownload, hasOldPackage }: Machine): string {
+  const consent = env["HEARSAY_DOWNLOAD_REDIS"]
+    ? "unset HEARSAY_DOWNLOAD_REDIS"
+    : "omit --no-download-redis";
   const has = (name: string): boolean => findOnPath(name, env) !== undefined;
   const andDownload = allowDownload ? "" : ` and ${consent}`;
   const orDownload = allowDownload ? "" : `, ${consent} to download one`;

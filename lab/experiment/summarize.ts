@@ -137,7 +137,7 @@ export function summarize(
       ...describeSizes(allRows),
     ],
     combinations,
-    warnings: describeProblems(batches, allRows, measure, subject),
+    warnings: describeProblems(batches, journal, allRows, measure, subject),
     theoryNotes: [...theoryNotes],
   };
 }
@@ -303,6 +303,7 @@ function describeSizes(rows: readonly ExperimentRow[]): string[] {
 
 function describeProblems(
   batches: readonly RunBatch[],
+  { otherRelease }: RowJournal,
   rows: readonly ExperimentRow[],
   measure: MeasureName,
   subject: ExperimentSubject,
@@ -333,7 +334,9 @@ function describeProblems(
   ];
   return [
     rows.length < planned &&
-      `The experiment was interrupted after ${share(rows.length, planned)}. To resume it, repeat its command without --again.`,
+      (otherRelease
+        ? `The journal of hearsay ${otherRelease} has only ${share(rows.length, planned)}.`
+        : `The experiment was interrupted after ${share(rows.length, planned)}. To resume it, repeat its command without --again.`),
     causes.length > 0 &&
       !isExpected &&
       (subject.observedNames || subject.isStream

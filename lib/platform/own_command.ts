@@ -18,7 +18,7 @@ export function ownCommand(env: NodeJS.ProcessEnv = process.env): string {
   if (!RUNS_FROM_SOURCE) {
     const [manager] = /^(npm|pnpm|yarn)\b/.exec(env["npm_config_user_agent"] ?? "") ?? [];
     if (manager === undefined) return "hearsay";
-    return manager === "npm" ? `npx ${npxSource()}` : `${manager} hearsay`;
+    return manager === "npm" ? `npx ${npxSource(env)}` : `${manager} hearsay`;
   }
   const script = env["npm_lifecycle_event"] ?? "";
   if (script === "npx") return "npx hearsay";
@@ -26,11 +26,14 @@ export function ownCommand(env: NodeJS.ProcessEnv = process.env): string {
 }
 
 /** Returns the git URL from which npx has installed this package. `npx hearsay` would ask the registry. */
-function npxSource(): string {
+function npxSource(env: NodeJS.ProcessEnv): string {
   const project = join(PACKAGE_ROOT, "../..");
   if (!/[\\/]_npx[\\/]\w+$/.test(project)) return "hearsay";
   const { dependencies } = JSON.parse(readFileSync(join(project, "package.json"), "utf8")) as {
     dependencies?: { hearsay?: string };
   };
-  return /^(git|bitbucket:)[\w+:/@.#%-]+$/.exec(dependencies?.hearsay ?? "")?.[0] ?? "hearsay";
+  const url = dependencies?.hearsay ?? "";
+  if (!/^(git|bitbucket:)[\w+:/@.#%-]+$/.test(url)) return "hearsay";
+  // npm 12 needs this option for a git URL, and passes it on if the user has given it.
+  return env["npm_config_allow_git"] ? `--allow-git=root ${url}` : url;
 }

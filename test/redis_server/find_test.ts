@@ -17,12 +17,12 @@ test.for([
     "PATH, cache, apt, conda, make, Docker or Podman",
     "package, or pass",
   ],
-  ["darwin", { allowDownload: false }, "PATH, cache", "valkey`, pass --download-redis"],
+  ["darwin", { allowDownload: false }, "PATH, cache", "valkey`, omit --no-download-redis"],
   [
     "darwin",
     { env: { ...OPTIONS.env, HEARSAY_DOWNLOAD_REDIS: "0" } },
     "PATH, cache",
-    "valkey`, pass --download-redis",
+    "valkey`, unset HEARSAY_DOWNLOAD_REDIS",
   ],
   [
     "win32",

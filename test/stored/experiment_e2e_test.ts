@@ -79,8 +79,9 @@ test.for([
   // This release would complete such a line in a journal of its own.
   appendFileSync(join(cwd, "observed.jsonl"), '{"id":"cut sho');
   const before = readFiles(cwd);
-  const { code, stderr } = await repeat("observed", cwd, ...more);
+  const { code, stdout, stderr } = await repeat("observed", cwd, ...more);
   expect(code).toBe(exit);
+  expect(stdout).not.toContain("resume");
   for (const part of ["observed.jsonl", "0.1.0", VERSION, "--out", "--again"])
     expect(stderr).toContain(part);
   expect(readFiles(cwd)).toEqual(before);

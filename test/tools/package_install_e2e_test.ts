@@ -38,7 +38,7 @@ describe("on Node 20 without Redis", { ...LONG, ...REQUIRES_POSIX }, () => {
   it.for([
     ["npm install URL", "npx hearsay"],
     ["npm install --global --prefix global URL", "global/bin/hearsay"],
-    ["true", "npx --yes URL"],
+    ["true", "npx --yes --allow-git=root URL"],
     ["npm install TARBALL", "npx hearsay"],
   ] as const)("after '%s', '%s' runs the robots and the lab", async ([install, command]) => {
     const project = await ConsumerProject.install();
@@ -67,7 +67,7 @@ describe("on Node 20 without Redis", { ...LONG, ...REQUIRES_POSIX }, () => {
     expect(existsSync(page)).toBe(true);
     if (command.includes("URL"))
       expect(await shell(`${command} sim --report run.html && cat run.html`)).toContain(
-        `npx ${url}`,
+        `npx --allow-git=root ${url}`,
       );
     if (command !== "npx hearsay") return;
 
