@@ -17,6 +17,12 @@ function verdictOf(recorded: Results): boolean | string | undefined {
   return nested === undefined ? (recorded.valid ?? recorded["valid?"]) : verdictOf(nested);
 }
 
+/** Writes an event as EDN. Kafka's keys are digits, which the library refuses as keywords. */
+function toEdn(event: unknown): string {
+  const escaped = JSON.stringify(event).replaceAll(/"(\d+)":/g, '"digits-$1":');
+  return toEDNStringFromSimpleObject(JSON.parse(escaped)).replaceAll(":digits-", ":");
+}
+
 it.each([
   ["lin_register", "cas-register"],
   ["set_full", "set-full"],
@@ -28,9 +34,7 @@ it.each([
   const cases = loadCases<Results>(name)
     .filter((each) => verdictOf(each) !== "error")
     .slice(0, runs(40, 450));
-  for (const format of [JSON.stringify, toEDNStringFromSimpleObject] as ((
-    event: unknown,
-  ) => string)[]) {
+  for (const format of [(event: unknown) => JSON.stringify(event), toEdn]) {
     const sources = cases.map(({ history }) => history.map((event) => format(event)).join("\n"));
     const { stdout, stderr } = await check(`${args} --compat --json`, ...sources);
     expect(stderr).toBe("");
