@@ -9,8 +9,8 @@ import { type CombinationSummary, formatEstimate } from "../lab/charts/summary.t
 import { estimateMean } from "../lab/experiment/estimates.ts";
 import { formatDuration } from "../lib/format.ts";
 import { sleep } from "../lib/platform/deadline.ts";
-import type { RedisBinary } from "../redis_server/binary.ts";
-import { atLeast as isVersionAtLeast } from "../redis_server/server_info.ts";
+import type { RedisBinary } from "../redis/server/binary.ts";
+import { atLeast as isVersionAtLeast } from "../redis/server/server_info.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
 import { simulateExperiment } from "./command.ts";
 import {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { FoundRedis } from "../redis_server/find.ts";
+import type { FoundRedis } from "../redis/server/find.ts";
 
 export interface BenchContext {
   /** URL of the Redis server that was started for the benchmarks. */

@@ -8,7 +8,7 @@ import { cpus } from "node:os";
 import { join } from "node:path";
 import { withDeadline } from "../lib/platform/deadline.ts";
 import { UserError } from "../lib/platform/user_error.ts";
-import type { RedisInfo } from "../redis_server/server_info.ts";
+import type { RedisInfo } from "../redis/server/server_info.ts";
 import { type Benchmark, type BenchContext, type Measurement, meetsTarget } from "./benchmark.ts";
 import { HELP, type Options, parseOptions } from "./command_line.ts";
 import { killChildren } from "./peer.ts";

@@ -9,9 +9,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "ioredis";
 import { pollUntil, retryFor, sleep } from "../lib/platform/deadline.ts";
-import type { RedisBinary } from "../redis_server/binary.ts";
-import { type GuardedProcess, spawnGuarded } from "../redis_server/guard.ts";
-import { findFreePort } from "../redis_server/private_server.ts";
+import type { RedisBinary } from "../redis/server/binary.ts";
+import { type GuardedProcess, spawnGuarded } from "../redis/server/guard.ts";
+import { findFreePort } from "../redis/server/private_server.ts";
 import { waitFor } from "./poll.ts";
 
 const SLOT_COUNT = 16_384;

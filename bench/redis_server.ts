@@ -4,7 +4,7 @@
  * @module
  */
 import { join } from "node:path";
-import { findRedis, type FoundRedis } from "../redis_server/find.ts";
+import { findRedis, type FoundRedis } from "../redis/server/find.ts";
 
 /** Starts a private server that exits with this process, even if another one is configured. */
 export function startRedis(): Promise<FoundRedis> {

@@ -7,8 +7,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { tmpdir } from "node:os";
 import type { Redis } from "ioredis";
-import { primaries, type RedisClient } from "../robots/redis/client.ts";
-import { close, connect, whenReady } from "../robots/redis/connect.ts";
+import { primaries, type RedisClient } from "../redis/client.ts";
+import { close, connect, whenReady } from "../redis/connect.ts";
 import type { RunName } from "../robots/redis/keys.ts";
 import { RunStore } from "../robots/redis/run_store.ts";
 import {

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { RunResult } from "../coordinator/results/run_result.ts";
 import type { HearsayEvent } from "../lib/events.ts";
-import { close, connect, whenReady } from "../robots/redis/connect.ts";
+import { close, connect, whenReady } from "../redis/connect.ts";
 import { EventReader } from "../robots/redis/event_stream.ts";
 import type { RunName } from "../robots/redis/keys.ts";
 import { groupCount } from "../robots/redis/robot_groups.ts";

@@ -10,7 +10,7 @@ import { decodeMessage } from "../robots/engine/envelope.ts";
 import { EventReporter } from "../robots/process/event_reporter.ts";
 import { GroupNetwork, type RobotMessage } from "../robots/process/group_network.ts";
 import { DEFAULT_PROTOCOL } from "../robots/protocols/choice.ts";
-import { connect, whenReady } from "../robots/redis/connect.ts";
+import { connect, whenReady } from "../redis/connect.ts";
 import type { RunName } from "../robots/redis/keys.ts";
 import { groupAt } from "../robots/redis/robot_groups.ts";
 import { RunCrashes } from "../robots/redis/run_crashes.ts";

@@ -7,7 +7,7 @@
  * @module
  */
 import type { FaultPlan } from "../lib/faults/plan.ts";
-import { explainError } from "../robots/redis/errors.ts";
+import { explainError } from "../redis/errors.ts";
 import type { RunEnd } from "../robots/redis/run_config.ts";
 import { ActiveAttempt } from "./lifecycle/active_attempt.ts";
 import {

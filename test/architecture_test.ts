@@ -22,7 +22,7 @@ const ROOT = join(import.meta.dirname, "..");
 
 /** Matches the modules that reach Redis or encode a message. */
 const WIRE_MODULES =
-  /^(ioredis|bullmq|proto\/.*|robots\/redis\/(connect|event_stream|run_store)\.ts)$/;
+  /^(ioredis|bullmq|proto\/.*|(robots\/)?redis\/(connect|event_stream|run_store)\.ts)$/;
 
 function project(): Files {
   const paths = globSync(`{${SOURCES.join()},tools,test,bench,bin,docs}/**/*.{ts,mjs,js}`, {
@@ -107,10 +107,8 @@ describe("project architecture", () => {
       const { mayImport } = RULES.find(({ directory }) => directory === name)!;
       for (const path of mayImport) reachable.add(path.split("/")[0]!);
     }
-    // Displays and the search for a Redis server do not affect the results.
-    expect(reachable.difference(new Set(HASHED_DIRECTORIES))).toEqual(
-      new Set(["ui", "redis_server"]),
-    );
+    // Displays do not affect the results.
+    expect(reachable.difference(new Set(HASHED_DIRECTORIES))).toEqual(new Set(["ui"]));
   });
 
   it("hashes all the code with which hosts, robots and coordinators exchange messages", () => {
@@ -126,8 +124,7 @@ describe("project architecture", () => {
     }
     expect(clients).toContain("lib/events.ts");
     const unhashed = [...clients].filter((path) => !isIn(path, HASHED_DIRECTORIES));
-    // The probe only asks a server about itself.
-    expect(unhashed).toEqual(["redis_server/probe.ts"]);
+    expect(unhashed).toEqual([]);
   });
 
   it("has no rule violations", () => {

@@ -17,7 +17,7 @@ import { commandOnRun, type OpenRun, type RunFlags, withRun } from "../cli/run/o
 import { keepServingUntilSignal } from "../cli/shared/serve.ts";
 import { isLoopback } from "../lib/platform/host_check.ts";
 import { UserError } from "../lib/platform/user_error.ts";
-import { close, connect } from "../robots/redis/connect.ts";
+import { close, connect } from "../redis/connect.ts";
 import { type RunName, START_QUEUE } from "../robots/redis/keys.ts";
 import { servePages } from "../ui/web/http_server.ts";
 import { type Address, bindAddress, LOOPBACK } from "../cli/shared/values.ts";

@@ -14,9 +14,9 @@ import {
   type Page,
 } from "playwright-core";
 
-import { libraryDirectories } from "../redis_server/binary.ts";
-import { installInCache } from "../redis_server/cache.ts";
-import { debianInstaller } from "../redis_server/debian_packages.ts";
+import { libraryDirectories } from "../redis/server/binary.ts";
+import { installInCache } from "../redis/server/cache.ts";
+import { debianInstaller } from "../redis/server/debian_packages.ts";
 import { findOnPath, isExecutable } from "../lib/platform/executable.ts";
 import { writeAtomically } from "../lib/storage/write_atomically.ts";
 

@@ -7,7 +7,7 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { EventEmitter, once } from "node:events";
 import { createInterface } from "node:readline";
-import { findFreePort } from "../../redis_server/private_server.ts";
+import { findFreePort } from "../../redis/server/private_server.ts";
 import { sleep, withDeadline } from "../../lib/platform/deadline.ts";
 import { track } from "../peer.ts";
 import { Network } from "./network.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { RunStore } from "../../robots/redis/run_store.ts";
-import { ignoreOutage } from "../../robots/redis/errors.ts";
+import { ignoreOutage } from "../../redis/errors.ts";
 import { type Command, Option } from "commander";
 import type { RobotId } from "../../lib/ids.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";

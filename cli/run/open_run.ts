@@ -7,8 +7,8 @@
 import { Argument, Command } from "commander";
 import { explainIfSlow } from "../../lib/platform/deadline.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
-import { close, connect, whenReady } from "../../robots/redis/connect.ts";
-import type { FoundRedis } from "../../redis_server/find.ts";
+import { close, connect, whenReady } from "../../redis/connect.ts";
+import type { FoundRedis } from "../../redis/server/find.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import type { UserError } from "../../lib/platform/user_error.ts";

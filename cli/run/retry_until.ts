@@ -5,7 +5,7 @@
  */
 import { UserError } from "../../lib/platform/user_error.ts";
 import { RunNotFoundError } from "../shared/find_redis.ts";
-import { outlastOutage } from "../../robots/redis/errors.ts";
+import { outlastOutage } from "../../redis/errors.ts";
 
 /**
  * Delay between attempts. It is fairly long to keep CPU usage low, since many hosts on one machine

@@ -7,7 +7,10 @@ import { type Command, Option } from "commander";
 import { CommandWithShortHelp } from "../help.ts";
 import { booleanFromEnv } from "../../lib/platform/environment.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
-import { checkRequirements, runRequirements } from "../../redis_server/requirements.ts";
+import {
+  checkRequirements,
+  runRequirements,
+} from "../../coordinator/lifecycle/redis_requirements.ts";
 import { HEALTHY_MS, killEveryMsMin } from "../../coordinator/policy/restart_policy.ts";
 import { checkOutput } from "../../coordinator/results/run_directory.ts";
 import { prepareRobotProgram } from "../../coordinator/host/robot_program.ts";
@@ -39,7 +42,7 @@ import { RetryUntil } from "./retry_until.ts";
 import { describeLayout } from "../../coordinator/settings/groups.ts";
 import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
-import { outlastOutage } from "../../robots/redis/errors.ts";
+import { outlastOutage } from "../../redis/errors.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
 import {
   DEFAULT_PROTOCOL,

@@ -20,7 +20,7 @@ import { openRunPage } from "../../coordinator/page/run_page.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { ClusterFlags } from "../shared/mesh_flags.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
-import { ignoreOutage } from "../../robots/redis/errors.ts";
+import { ignoreOutage } from "../../redis/errors.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { RETRY_DELAY_MS, RetryUntil } from "./retry_until.ts";

@@ -11,15 +11,15 @@ import {
   type FoundRedis,
   findRedis,
   LOCAL_URL,
-} from "../../redis_server/find.ts";
-import { cliCommandIn, readPrivatePassword } from "../../redis_server/private_server.ts";
-import { redactRedisUrl, withPassword } from "../../robots/redis/url.ts";
+} from "../../redis/server/find.ts";
+import { cliCommandIn, readPrivatePassword } from "../../redis/server/private_server.ts";
+import { redactRedisUrl, withPassword } from "../../redis/url.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { waitForDisk } from "../../robots/redis/result_directory.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { type RecordedRun, recordedRun } from "../../coordinator/results/run_directory.ts";
-import { RedisRejectedError } from "../../robots/redis/errors.ts";
+import { RedisRejectedError } from "../../redis/errors.ts";
 
 /** Error for a run name that names no run. It is the only usage error that waiting can resolve. */
 export class RunNotFoundError extends UserError {

@@ -11,13 +11,13 @@
  * @module
  */
 import { Queue, Worker } from "bullmq";
-import type { RedisClient } from "../../robots/redis/client.ts";
+import type { RedisClient } from "../../redis/client.ts";
 import { isProgramError } from "../../lib/errors.ts";
 import { withDeadline } from "../../lib/platform/deadline.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Logger } from "../../lib/platform/logger.ts";
-import { close, connect } from "../../robots/redis/connect.ts";
-import { dueTimeMs } from "../../robots/redis/library_patches.ts";
+import { close, connect } from "../../redis/connect.ts";
+import { dueTimeMs } from "../../redis/library_patches.ts";
 
 /** Shortest tick interval that BullMQ can sustain, since each job takes a few round trips. */
 export const BULLMQ_PERIOD_MS_MIN = 10;

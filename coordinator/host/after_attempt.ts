@@ -8,7 +8,7 @@
 import { formatDuration } from "../../lib/format.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
-import { ignoreOutage, type OutageOptions, outlastOutage } from "../../robots/redis/errors.ts";
+import { ignoreOutage, type OutageOptions, outlastOutage } from "../../redis/errors.ts";
 import { hasSucceeded, type RunConfig } from "../../robots/redis/run_config.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { eraseSecret, eraseWarning, expireIfUnattended } from "./erase_secret.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { RedisClient } from "../../robots/redis/client.ts";
+import type { RedisClient } from "../../redis/client.ts";
 import { isNodeId } from "../../lib/ids.ts";
 import { DELAY_MS_MAX } from "../../lib/faults/plan.ts";
 import type { RunKeys } from "../../robots/redis/keys.ts";

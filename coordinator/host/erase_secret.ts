@@ -8,9 +8,10 @@
  */
 import { sleep } from "../../lib/platform/deadline.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
-import { explainError } from "../../robots/redis/errors.ts";
-import { COORDINATOR, KEY_TTL_MS, RESULT_TTL_MS } from "../../robots/redis/keys.ts";
-import { execEach } from "../../robots/redis/pipeline.ts";
+import { explainError } from "../../redis/errors.ts";
+import { COORDINATOR, RESULT_TTL_MS } from "../../robots/redis/keys.ts";
+import { KEY_TTL_MS } from "../../redis/client.ts";
+import { execEach } from "../../redis/pipeline.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
 import { hasEnded, type RunEnd, type RunState } from "../../robots/redis/run_config.ts";
 import { readRunIndex } from "../../robots/redis/run_keyspace.ts";

@@ -6,7 +6,7 @@
 import type { Attempt } from "../../robots/redis/attempt.ts";
 import type { HostLoad } from "../policy/fair_share.ts";
 import { HostLiveness } from "../policy/host_liveness.ts";
-import { KEY_TTL_MS } from "../../robots/redis/keys.ts";
+import { KEY_TTL_MS } from "../../redis/client.ts";
 import { LEASE_MS } from "./leases.ts";
 import type { Release } from "./release.ts";
 

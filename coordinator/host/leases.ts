@@ -4,9 +4,9 @@
  * @module
  */
 import { randomBytes } from "node:crypto";
-import type { RedisClient } from "../../robots/redis/client.ts";
+import type { RedisClient } from "../../redis/client.ts";
 import type { RobotId } from "../../lib/ids.ts";
-import { execEach } from "../../robots/redis/pipeline.ts";
+import { execEach } from "../../redis/pipeline.ts";
 import type { RunKeys } from "../../robots/redis/keys.ts";
 
 /** Lease TTL, which determines how long a dead host's robots stay down. */

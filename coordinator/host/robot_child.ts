@@ -18,7 +18,7 @@ import {
 } from "../../robots/process/host_protocol.ts";
 import { robotProgram } from "./robot_program.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
-import { parseRedisUrl } from "../../robots/redis/url.ts";
+import { parseRedisUrl } from "../../redis/url.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 
 /** How much of the end of stderr is kept. Node's report of a crash takes a few kilobytes. */

@@ -20,7 +20,8 @@ import {
   EXIT_SUPERSEDED,
 } from "../../robots/process/host_protocol.ts";
 import { CompletionBarrier } from "../../robots/redis/completion_barrier.ts";
-import { AttemptOverError, explainError, ignoreOutage } from "../../robots/redis/errors.ts";
+import { explainError, ignoreOutage } from "../../redis/errors.ts";
+import { AttemptOverError } from "../../robots/redis/attempt.ts";
 import { appendEvents } from "../../robots/redis/event_stream.ts";
 import { groupOf } from "../../robots/redis/robot_groups.ts";
 import type { RosterEntry, RunConfig } from "../../robots/redis/run_config.ts";

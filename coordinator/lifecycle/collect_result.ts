@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { sha256, writeAtomically } from "../../lib/storage/write_atomically.ts";
 import { RESULT_TTL_MS } from "../../robots/redis/keys.ts";
 import { RESULT_FILE } from "../../robots/redis/result_directory.ts";
-import { ignoreOutage } from "../../robots/redis/errors.ts";
+import { ignoreOutage } from "../../redis/errors.ts";
 import type { CollectedResult } from "../results/run_result.ts";
 import type { WrittenFile } from "../progress/run_tally.ts";
 import type { RunContext } from "./setup.ts";

@@ -5,9 +5,9 @@
  * @module
  */
 import { ownCommand } from "../../lib/platform/own_command.ts";
-import type { RedisClient } from "../../robots/redis/client.ts";
+import type { RedisClient } from "../../redis/client.ts";
 import { explainIfSlow, pollUntil } from "../../lib/platform/deadline.ts";
-import { close, connect, whenReady } from "../../robots/redis/connect.ts";
+import { close, connect, whenReady } from "../../redis/connect.ts";
 import { COORDINATOR } from "../../robots/redis/keys.ts";
 import { LEASE_MS, Leases, RENEW_MS } from "../host/leases.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
@@ -17,7 +17,7 @@ import type { RunOptions } from "../options.ts";
 import { endRun } from "../host/erase_secret.ts";
 import { removeRunKeys } from "../../robots/redis/run_keyspace.ts";
 import { describeHolders, waitForLeases } from "../host/wait_for_leases.ts";
-import { ignoreOutage, type OutageOptions, outlastOutage } from "../../robots/redis/errors.ts";
+import { ignoreOutage, type OutageOptions, outlastOutage } from "../../redis/errors.ts";
 
 /** How long to wait for the lease of a dead coordinator to expire. */
 const EXPIRY_WAIT_MS = 2 * LEASE_MS;

@@ -8,8 +8,8 @@ import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import type { RunTally } from "../progress/run_tally.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { checkRequirements } from "../../redis_server/requirements.ts";
-import { ReadOnlyReplicaError, RedisRejectedError } from "../../robots/redis/errors.ts";
+import { checkRequirements } from "./redis_requirements.ts";
+import { ReadOnlyReplicaError, RedisRejectedError } from "../../redis/errors.ts";
 
 /**
  * How long a run must be stalled before Redis is probed. Rejected connections do not matter while

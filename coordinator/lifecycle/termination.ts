@@ -5,7 +5,8 @@
  */
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { AttemptOverError, outlastOutage } from "../../robots/redis/errors.ts";
+import { outlastOutage } from "../../redis/errors.ts";
+import { AttemptOverError } from "../../robots/redis/attempt.ts";
 import type { RunEnd } from "../../robots/redis/run_config.ts";
 import type { CoordinatorStore } from "./coordinator_store.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { ignoreOutage } from "../../robots/redis/errors.ts";
+import { ignoreOutage } from "../../redis/errors.ts";
 import { type Random, randomBelow } from "../../lib/random.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import type { HearsayEvent } from "../../lib/events.ts";

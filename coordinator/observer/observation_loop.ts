@@ -10,7 +10,7 @@ import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { fixedLengthMs, nextObservedRound, observedAtMs } from "../../robots/protocols/choice.ts";
-import { explainError, ignoreOutage } from "../../robots/redis/errors.ts";
+import { explainError, ignoreOutage } from "../../redis/errors.ts";
 import { appendEvents } from "../../robots/redis/event_stream.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
 import type { RunEnd } from "../../robots/redis/run_config.ts";

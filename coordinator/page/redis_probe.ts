@@ -4,11 +4,11 @@
  *
  * @module
  */
-import { ignoreUnusableKey } from "../../robots/redis/errors.ts";
+import { ignoreUnusableKey } from "../../redis/errors.ts";
 import { Queue } from "bullmq";
 import { withDeadline } from "../../lib/platform/deadline.ts";
-import type { RedisClient } from "../../robots/redis/client.ts";
-import { close, connect } from "../../robots/redis/connect.ts";
+import type { RedisClient } from "../../redis/client.ts";
+import { close, connect } from "../../redis/connect.ts";
 import { START_QUEUE } from "../../robots/redis/keys.ts";
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";

@@ -11,7 +11,7 @@ import { pageSecret } from "../../ui/recording/word_records.ts";
 import { retryFor, sleep } from "../../lib/platform/deadline.ts";
 import type { EventReader } from "../../robots/redis/event_stream.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
-import { ignoreOutage } from "../../robots/redis/errors.ts";
+import { ignoreOutage } from "../../redis/errors.ts";
 import type { RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import { readGraph } from "../../robots/redis/stored_topology.ts";
 import type { RunEnd } from "../../robots/redis/run_config.ts";

@@ -6,7 +6,7 @@
 import { isNodeId, type RobotId } from "../../lib/ids.ts";
 import { isProgramError } from "../../lib/errors.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
-import { execEach } from "../../robots/redis/pipeline.ts";
+import { execEach } from "../../redis/pipeline.ts";
 import { COUNT_UNREAD_SCRIPT } from "../../robots/transport/inbox_scripts.ts";
 
 const REFRESH_MS = 250;

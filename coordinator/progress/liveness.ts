@@ -7,7 +7,7 @@
 import type { HearsayEvent } from "../../lib/events.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
-import { execEach } from "../../robots/redis/pipeline.ts";
+import { execEach } from "../../redis/pipeline.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import type { RobotTally, RunTally } from "./run_tally.ts";

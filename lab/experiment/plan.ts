@@ -17,7 +17,7 @@ import {
   describeSeeds,
 } from "../../lib/simulation/seeds.ts";
 import { hasWinner, hasWords } from "../../robots/protocols/choice.ts";
-import { redactRedisUrl } from "../../robots/redis/url.ts";
+import { redactRedisUrl } from "../../redis/url.ts";
 import {
   checkSettings,
   formatSetting,

@@ -6,8 +6,8 @@
  */
 import type { Job } from "bullmq";
 import { z } from "zod";
-import type { RedisClient } from "../../robots/redis/client.ts";
-import { EXPERIMENT_QUEUE_PREFIX, KEY_TTL_MS } from "../../robots/redis/keys.ts";
+import { type RedisClient, KEY_TTL_MS } from "../../redis/client.ts";
+import { EXPERIMENT_QUEUE_PREFIX } from "../../robots/redis/keys.ts";
 import { type ExperimentRow, TARGET_READINGS } from "../experiment/rows.ts";
 import { robotScenario } from "../replay/scenario_schema.ts";
 import type { SimulationPlan } from "../sweep/plan.ts";

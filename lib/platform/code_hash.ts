@@ -10,7 +10,15 @@ import { join, sep } from "node:path";
 import { RUNS_FROM_SOURCE } from "./paths.ts";
 
 /** The directories whose code can change the values in a row, or a message between machines. */
-export const HASHED_DIRECTORIES = ["cli/run", "coordinator", "lab", "lib", "proto", "robots"];
+export const HASHED_DIRECTORIES = [
+  "cli/run",
+  "coordinator",
+  "lab",
+  "lib",
+  "proto",
+  "redis",
+  "robots",
+];
 
 /** The file in which the build stores the hash, because the package has no sources. */
 export const CODE_HASH_FILE = "sources.sha256";

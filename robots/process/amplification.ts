@@ -9,7 +9,7 @@ import { formatThousands } from "../../lib/format.ts";
 import type { MessageSource } from "../../lib/transport/transport.ts";
 import { hasWords } from "../protocols/choice.ts";
 import { ProtocolError } from "../protocols/runner.ts";
-import { entryTimeMs } from "../redis/redis_clock.ts";
+import { entryTimeMs } from "../../redis/redis_clock.ts";
 import type { RunConfig } from "../redis/run_config.ts";
 
 /** Between two ticks, a robot may relay a broadcast for each word and robot, and this many messages more. */

@@ -15,7 +15,7 @@ import { TickFaults } from "../../lib/faults/tick_faults.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import type { ClaimOutcome } from "../secret/winner_protocol.ts";
-import { ignoreOutage } from "../redis/errors.ts";
+import { ignoreOutage } from "../../redis/errors.ts";
 import type { PublishingFaults } from "./publish_result.ts";
 import type { RobotList } from "../../lib/robot_list.ts";
 

@@ -11,10 +11,18 @@
  */
 import { createHash } from "node:crypto";
 import type { RedisValue } from "ioredis";
-import { primaryOf, type RedisClient } from "./client.ts";
-import { AttemptOverError } from "./errors.ts";
-import { KEY_TTL_MS, type RunKeys, runKeys, type RunName } from "./keys.ts";
-import { RedisClock } from "./redis_clock.ts";
+import { primaryOf, type RedisClient, KEY_TTL_MS } from "../../redis/client.ts";
+import { type RunKeys, runKeys, type RunName } from "./keys.ts";
+import { RedisClock } from "../../redis/redis_clock.ts";
+import { RedisUnavailableError } from "../../redis/errors.ts";
+
+/** Thrown when Redis refuses a write because the writer's attempt is over. */
+export class AttemptOverError extends RedisUnavailableError {}
+
+/** Handles the error of a write whose caller notices the loss of the attempt with its next poll. */
+export function ignoreAttemptOver(error: unknown): undefined {
+  if (!(error instanceof AttemptOverError)) throw error;
+}
 
 /**
  * Lua functions for the scripts that use a run's hash. `serverId` is empty if the user may not run

@@ -5,8 +5,8 @@
  * @module
  */
 import type { RobotId } from "../../lib/ids.ts";
-import { KEY_TTL_MS } from "./keys.ts";
-import { execEach } from "./pipeline.ts";
+import { KEY_TTL_MS } from "../../redis/client.ts";
+import { execEach } from "../../redis/pipeline.ts";
 import { groupNames } from "./robot_groups.ts";
 import type { RunConfig } from "./run_config.ts";
 import type { RunStore } from "./run_store.ts";

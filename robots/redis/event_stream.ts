@@ -5,7 +5,7 @@
  * @module
  */
 import type { Attempt } from "./attempt.ts";
-import { primaryOf, type RedisClient } from "./client.ts";
+import { primaryOf, type RedisClient, KEY_TTL_MS } from "../../redis/client.ts";
 import {
   decodeEvent,
   describeShown,
@@ -18,9 +18,9 @@ import type { RobotId } from "../../lib/ids.ts";
 import { indexesOf } from "../../lib/knowledge.ts";
 import type { StreamEntry } from "../transport/stream_entry.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
-import { execAll } from "./pipeline.ts";
-import { KEY_TTL_MS, type RunKeys } from "./keys.ts";
-import { entryTimeMs, RedisClock } from "./redis_clock.ts";
+import { execAll } from "../../redis/pipeline.ts";
+import type { RunKeys } from "./keys.ts";
+import { entryTimeMs, RedisClock } from "../../redis/redis_clock.ts";
 import { groupSize } from "./robot_groups.ts";
 import { nextEntries } from "./scan_stream.ts";
 import { describeObservedRound, observedUpdateOf } from "../../lib/gossip/observed_event.ts";

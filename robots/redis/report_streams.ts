@@ -9,8 +9,8 @@
  */
 import type { RobotId } from "../../lib/ids.ts";
 import type { Attempt } from "./attempt.ts";
-import { KEY_TTL_MS } from "./keys.ts";
-import { execEach } from "./pipeline.ts";
+import { KEY_TTL_MS } from "../../redis/client.ts";
+import { execEach } from "../../redis/pipeline.ts";
 import { type GroupLayout, groupSize } from "./robot_groups.ts";
 
 /** Some of the reports of one process in one round. */

@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { isNodeId, type RobotId } from "../../lib/ids.ts";
 import type { Attempt } from "./attempt.ts";
-import { KEY_TTL_MS } from "./keys.ts";
+import { KEY_TTL_MS } from "../../redis/client.ts";
 import { fieldBatches, narrowFields } from "./piece_store.ts";
 import { type GroupLayout, groupNames } from "./robot_groups.ts";
 import type { RosterEntry } from "./run_config.ts";

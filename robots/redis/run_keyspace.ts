@@ -5,10 +5,10 @@
  * @module
  */
 import { isNodeId, type RobotId } from "../../lib/ids.ts";
-import type { RedisClient } from "./client.ts";
-import { controlKeys, KEY_TTL_MS, type KeyPlacement, type RunKeys } from "./keys.ts";
-import { queueKeys } from "./library_patches.ts";
-import { execAll, execEach } from "./pipeline.ts";
+import { type RedisClient, KEY_TTL_MS } from "../../redis/client.ts";
+import { controlKeys, type KeyPlacement, type RunKeys } from "./keys.ts";
+import { queueKeys } from "../../redis/library_patches.ts";
+import { execAll, execEach } from "../../redis/pipeline.ts";
 import { groupNames, groupOf } from "./robot_groups.ts";
 import { decodeRunConfig } from "./stored_json.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { RedisClient } from "./client.ts";
+import type { RedisClient } from "../../redis/client.ts";
 import { StreamEntry } from "../transport/stream_entry.ts";
 
 /** Number of stream entries to fetch per request. A full page is a few hundred kilobytes. */

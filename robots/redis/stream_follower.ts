@@ -6,11 +6,11 @@
  */
 import { sleep } from "../../lib/platform/deadline.ts";
 import type { StreamEntry } from "../transport/stream_entry.ts";
-import { hashSlot, type RedisClient } from "./client.ts";
-import { close, connect, whenReady } from "./connect.ts";
-import { ignoreOutage } from "./errors.ts";
+import { hashSlot, type RedisClient } from "../../redis/client.ts";
+import { close, connect, whenReady } from "../../redis/connect.ts";
+import { ignoreOutage } from "../../redis/errors.ts";
 import { nextEntries } from "./scan_stream.ts";
-import { parseRedisUrl } from "./url.ts";
+import { parseRedisUrl } from "../../redis/url.ts";
 
 /** Duration of a blocking read, and of the pause after an error. A new stream waits this long. */
 const BLOCK_MS = 250;

@@ -18,7 +18,7 @@ import { makeLogger } from "../../lib/platform/logger.ts";
 import { sha256 } from "../../lib/storage/write_atomically.ts";
 import { appendEvents } from "../../robots/redis/event_stream.ts";
 import { controlKeys } from "../../robots/redis/keys.ts";
-import { queueKeys } from "../../robots/redis/library_patches.ts";
+import { queueKeys } from "../../redis/library_patches.ts";
 import { claimWinner } from "../../robots/redis/winner_key.ts";
 import { command, openStore, output, r1, r2, r3, SECRET, WORDS } from "../cli/fixture.ts";
 import { eventually } from "../support/eventually.ts";

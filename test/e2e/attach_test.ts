@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 
 import { COORDINATOR, RESULT_TTL_MS } from "../../robots/redis/keys.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
-import { close, connect, whenReady } from "../../robots/redis/connect.ts";
+import { close, connect, whenReady } from "../../redis/connect.ts";
 import { r1 } from "../cli/fixture.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";

@@ -10,11 +10,11 @@ import { pipeline } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
 
 import { CommandReader } from "../../workbench/programs/redis/resp.ts";
-import { hashSlot } from "../../robots/redis/client.ts";
-import { connect, whenReady } from "../../robots/redis/connect.ts";
+import { hashSlot } from "../../redis/client.ts";
+import { connect, whenReady } from "../../redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
-import { requiredCommands } from "../../redis_server/requirements.ts";
-import type { PrivateServer } from "../../redis_server/private_server.ts";
+import { requiredCommands } from "../../coordinator/lifecycle/redis_requirements.ts";
+import type { PrivateServer } from "../../redis/server/private_server.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDirectory, hearsay, type Running, startHearsay } from "../support/hearsay.ts";
 import { freshRun, startRedis } from "../support/redis.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 import { redisOfRun } from "../../cli/shared/find_redis.ts";
-import { connect } from "../../robots/redis/connect.ts";
+import { connect } from "../../redis/connect.ts";
 import { eventually } from "../support/eventually.ts";
 import {
   tempDirectory,

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Redis } from "ioredis";
 import { describe, expect, onTestFinished, test } from "vitest";
 
-import { spawnGuarded } from "../../redis_server/guard.ts";
+import { spawnGuarded } from "../../redis/server/guard.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";

@@ -4,7 +4,7 @@
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { RedisClient } from "../../robots/redis/client.ts";
+import type { RedisClient } from "../../redis/client.ts";
 import { expect, test } from "vitest";
 
 import { RunStore } from "../../robots/redis/run_store.ts";

@@ -4,8 +4,8 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 
-import { cliOf } from "../../redis_server/binary.ts";
-import { probe } from "../../redis_server/probe.ts";
+import { cliOf } from "../../redis/server/binary.ts";
+import { probe } from "../../redis/server/probe.ts";
 import { BLOCK_CLAIMS } from "../support/blocked_run.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { hearsay, startHearsay, tempDirectory } from "../support/hearsay.ts";

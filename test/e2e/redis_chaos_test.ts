@@ -5,8 +5,8 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 
 import { sleep } from "../../lib/platform/deadline.ts";
-import type { RedisClient } from "../../robots/redis/client.ts";
-import { close, connect } from "../../robots/redis/connect.ts";
+import type { RedisClient } from "../../redis/client.ts";
+import { close, connect } from "../../redis/connect.ts";
 import { hearsay } from "../support/hearsay.ts";
 import { expectResult, HeldRun } from "../support/held_run.ts";
 import { startRedis } from "../support/redis.ts";

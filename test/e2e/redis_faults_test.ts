@@ -5,8 +5,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";
 
-import { connect } from "../../robots/redis/connect.ts";
-import type { PrivateServer } from "../../redis_server/private_server.ts";
+import { connect } from "../../redis/connect.ts";
+import type { PrivateServer } from "../../redis/server/private_server.ts";
 import { EventReader } from "../../robots/redis/event_stream.ts";
 import { runKeys, type RunName } from "../../robots/redis/keys.ts";
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";

@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 
 import { robotId } from "../../lib/ids.ts";
-import { whenReady } from "../../robots/redis/connect.ts";
+import { whenReady } from "../../redis/connect.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
 import { inboxSizes } from "../../coordinator/progress/backlogs.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";

@@ -1,9 +1,9 @@
 /** Tests the commands against Sentinel and Cluster. See failover_test.ts for failures. */
 import { expect, onTestFinished, test, vi } from "vitest";
 
-import { probe } from "../../redis_server/probe.ts";
-import { primaries, primaryOf } from "../../robots/redis/client.ts";
-import { close, connect, whenReady } from "../../robots/redis/connect.ts";
+import { probe } from "../../redis/server/probe.ts";
+import { primaries, primaryOf } from "../../redis/client.ts";
+import { close, connect, whenReady } from "../../redis/connect.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { BLOCK_CLAIMS } from "../support/blocked_run.ts";
 import { createSelfSignedCertificate } from "../support/certificate.ts";

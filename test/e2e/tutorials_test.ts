@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 
-import { cliOf, environmentOf } from "../../redis_server/binary.ts";
+import { cliOf, environmentOf } from "../../redis/server/binary.ts";
 import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { wrapLine } from "../../ui/terminal/wrap.ts";
 import { freePorts } from "../support/free_ports.ts";

@@ -12,7 +12,7 @@ import {
 } from "../../lab/simulator/scenario.ts";
 import { simulate } from "../../lab/simulator/simulate.ts";
 import { swarmScenario } from "../../lab/simulator/swarm.ts";
-import { COMMAND_TIMEOUT_MS } from "../../robots/redis/connect.ts";
+import { COMMAND_TIMEOUT_MS } from "../../redis/connect.ts";
 import { runs } from "../support/runs.ts";
 import { antiEntropy } from "../support/protocols.ts";
 

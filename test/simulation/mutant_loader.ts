@@ -22,7 +22,7 @@ const QUERY = "?mutant=";
 const DIRECTORIES = [
   "robots/",
   "coordinator/",
-  "redis_server/",
+  "redis/",
   "lib/",
   "mesh/",
   "crdt/",

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { connect, whenReady } from "../../robots/redis/connect.ts";
+import { connect, whenReady } from "../../redis/connect.ts";
 import { runKeys, type RunName } from "../../robots/redis/keys.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { BOUNDED_MS } from "./eventually.ts";

@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { TestProject } from "vitest/node";
 
-import type { RedisBinary } from "../../redis_server/binary.ts";
-import { findRedis } from "../../redis_server/find.ts";
+import type { RedisBinary } from "../../redis/server/binary.ts";
+import { findRedis } from "../../redis/server/find.ts";
 
 declare module "vitest" {
   interface ProvidedContext {

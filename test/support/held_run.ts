@@ -9,7 +9,7 @@ import { globSync, readFileSync } from "node:fs";
 import { expect, vi } from "vitest";
 
 import type { RunResult } from "../../coordinator/results/run_result.ts";
-import { primaries, type RedisClient } from "../../robots/redis/client.ts";
+import { primaries, type RedisClient } from "../../redis/client.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
 import { unblockClaims } from "./blocked_run.ts";
 import { resultOf, type Running, startHearsay, tempDirectory } from "./hearsay.ts";

@@ -6,15 +6,15 @@
 import { randomBytes } from "node:crypto";
 import { inject, onTestFinished } from "vitest";
 
-import type { RedisBinary } from "../../redis_server/binary.ts";
-import type { RedisClient } from "../../robots/redis/client.ts";
-import { close, connect, whenReady } from "../../robots/redis/connect.ts";
+import type { RedisBinary } from "../../redis/server/binary.ts";
+import type { RedisClient } from "../../redis/client.ts";
+import { close, connect, whenReady } from "../../redis/connect.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 import {
   type PrivateServer,
   type PrivateServerOptions,
   startPrivateServer,
-} from "../../redis_server/private_server.ts";
+} from "../../redis/server/private_server.ts";
 import { BOUNDED_MS } from "./eventually.ts";
 
 /**

@@ -9,8 +9,8 @@ import { join } from "node:path";
 import { Redis } from "ioredis";
 import { onTestFinished } from "vitest";
 
-import { spawnGuarded } from "../../redis_server/guard.ts";
-import { tlsOptions } from "../../robots/redis/tls.ts";
+import { spawnGuarded } from "../../redis/server/guard.ts";
+import { tlsOptions } from "../../redis/tls.ts";
 import { eventually } from "./eventually.ts";
 import { freePorts } from "./free_ports.ts";
 import { redisBinary } from "./redis.ts";

@@ -10,7 +10,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { pipeline } from "node:stream";
 import { expect, onTestFinished, vi } from "vitest";
 
-import { hashSlot } from "../../robots/redis/client.ts";
+import { hashSlot } from "../../redis/client.ts";
 import { LOOPBACK, type NodeSecurity, type RedisNode, startNode } from "./redis_node.ts";
 
 export const PRIMARY_FAULTS = ["demoted", "killed", "frozen"] as const;

@@ -7,7 +7,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { onTestFinished, vi } from "vitest";
 
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
-import { primaryOf, type RedisClient } from "../../robots/redis/client.ts";
+import { primaryOf, type RedisClient } from "../../redis/client.ts";
 
 /** Stops the timers and the monotonic clock until the current test finishes. */
 export function useVirtualTime(): void {

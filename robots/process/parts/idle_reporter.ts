@@ -6,7 +6,7 @@
  */
 import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { numberOf } from "../../../lib/ids.ts";
-import { ignoreUnusableKey } from "../../redis/errors.ts";
+import { ignoreUnusableKey } from "../../../redis/errors.ts";
 import { hasEndlessKills, type IdleState, isIdleWhileDown } from "../../redis/idle_waves.ts";
 import { readWinner } from "../../redis/winner_key.ts";
 import type { GroupContext } from "../context.ts";

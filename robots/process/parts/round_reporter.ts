@@ -13,7 +13,7 @@ import {
   nextObservedRound,
   observedAtMs,
 } from "../../protocols/choice.ts";
-import { ignoreOutage } from "../../redis/errors.ts";
+import { ignoreOutage } from "../../../redis/errors.ts";
 import {
   pieceBytes,
   REPORT_BATCH_BYTES,

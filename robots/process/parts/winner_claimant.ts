@@ -7,7 +7,7 @@
  */
 import type { RobotId } from "../../../lib/ids.ts";
 import { CompletionBarrier } from "../../redis/completion_barrier.ts";
-import { ignoreUnusableKey } from "../../redis/errors.ts";
+import { ignoreUnusableKey } from "../../../redis/errors.ts";
 import { readWinner } from "../../redis/winner_key.ts";
 import type { GroupContext } from "../context.ts";
 import type { GroupMembers } from "../group_members.ts";

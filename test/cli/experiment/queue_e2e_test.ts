@@ -11,7 +11,7 @@ import {
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { PACKAGE_ROOT } from "../../../lib/platform/paths.ts";
-import type { RedisClient } from "../../../robots/redis/client.ts";
+import type { RedisClient } from "../../../redis/client.ts";
 import { slowLink } from "../../../tools/slow_link.ts";
 import { eventually } from "../../support/eventually.ts";
 import {
@@ -267,9 +267,7 @@ test(
   async () => {
     const { url } = await startRedis();
     const clone = tempDirectory();
-    for (const name of "bin cli coordinator lab lib proto redis_server robots ui package.json".split(
-      " ",
-    ))
+    for (const name of "bin cli coordinator lab lib proto redis robots ui package.json".split(" "))
       cpSync(join(PACKAGE_ROOT, name), join(clone, name), { recursive: true });
     symlinkSync(join(PACKAGE_ROOT, "node_modules"), join(clone, "node_modules"));
     const editClone = (): void => appendFileSync(join(clone, "lab/simulator/world.ts"), "\n");

@@ -7,7 +7,7 @@ import { Queue } from "bullmq";
 import { expect, onTestFinished, test } from "vitest";
 
 import { scanEntries } from "../../../robots/redis/scan_stream.ts";
-import { entryTimeMs } from "../../../robots/redis/redis_clock.ts";
+import { entryTimeMs } from "../../../redis/redis_clock.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";
 import type { RosterEntry } from "../../../robots/redis/run_config.ts";
 import type { RobotId } from "../../../lib/ids.ts";

@@ -12,7 +12,7 @@ import { shortenInterval } from "../../coordinator/fakes.ts";
 import { redisBinary, redisUrl } from "../../support/redis.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { hearsayInProcess } from "../in_process.ts";
-import { startPrivateServer } from "../../../redis_server/private_server.ts";
+import { startPrivateServer } from "../../../redis/server/private_server.ts";
 
 const open = () => redisOfRun("demo" as RunName, { redis: redisUrl(), dir: "nfs" });
 

@@ -8,7 +8,7 @@ import { type AddressInfo, createConnection, createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Queue } from "bullmq";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { close, connect } from "../../../robots/redis/connect.ts";
+import { close, connect } from "../../../redis/connect.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import { Ticks } from "../../../coordinator/bullmq/ticks.ts";
 import { makeLogger } from "../../../lib/platform/logger.ts";

@@ -8,7 +8,7 @@ import { ControlReader, sendControl } from "../../../coordinator/host/control.ts
 import { robotId } from "../../../lib/ids.ts";
 import { DELAY_MS_MAX } from "../../../lib/faults/plan.ts";
 import { makeRun } from "../../cli/fixture.ts";
-import { AttemptOverError } from "../../../robots/redis/errors.ts";
+import { AttemptOverError } from "../../../robots/redis/attempt.ts";
 
 async function fixture() {
   const { store } = await makeRun();

@@ -21,7 +21,7 @@ import {
 } from "../../../robots/process/host_protocol.ts";
 import type { RosterEntry, RunConfig } from "../../../robots/redis/run_config.ts";
 import { COORDINATOR } from "../../../robots/redis/keys.ts";
-import { queueKeys } from "../../../robots/redis/library_patches.ts";
+import { queueKeys } from "../../../redis/library_patches.ts";
 import { removeRunKeys } from "../../../robots/redis/run_keyspace.ts";
 import { prepareRobotProgram } from "../../../coordinator/host/robot_program.ts";
 import { claimWinner } from "../../../robots/redis/winner_key.ts";

@@ -4,11 +4,11 @@
  * @module
  */
 import { expect, test } from "vitest";
-import { close } from "../../../robots/redis/connect.ts";
+import { close } from "../../../redis/connect.ts";
 import { HostRegistry } from "../../../coordinator/host/host_registry.ts";
 import { LEASE_MS } from "../../../coordinator/host/leases.ts";
 import { makeRun } from "../../cli/fixture.ts";
-import { AttemptOverError } from "../../../robots/redis/errors.ts";
+import { AttemptOverError } from "../../../robots/redis/attempt.ts";
 
 async function fixture(...hosts: string[]) {
   const { store } = await makeRun();

@@ -4,7 +4,7 @@
  * @module
  */
 import { expect, test } from "vitest";
-import { close } from "../../../robots/redis/connect.ts";
+import { close } from "../../../redis/connect.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import { LEASE_MS, Leases, RENEW_MS } from "../../../coordinator/host/leases.ts";
 import { robotId } from "../../../lib/ids.ts";

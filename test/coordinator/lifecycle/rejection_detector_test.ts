@@ -1,9 +1,9 @@
 /** Tests, in virtual time, when a Redis that rejects requests fails a run. */
 import { expect, onTestFinished, test, vi } from "vitest";
 
-import { Prober } from "../../../redis_server/probe.ts";
+import { Prober } from "../../../redis/server/probe.ts";
 import { RejectionDetector } from "../../../coordinator/lifecycle/rejection_detector.ts";
-import { ReadOnlyReplicaError, RedisRejectedError } from "../../../robots/redis/errors.ts";
+import { ReadOnlyReplicaError, RedisRejectedError } from "../../../redis/errors.ts";
 import { freshRun } from "../../support/redis.ts";
 import { merged, viewOf } from "../terminal/views.ts";
 

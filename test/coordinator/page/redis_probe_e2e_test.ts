@@ -4,7 +4,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 
 import { RedisProbe } from "../../../coordinator/page/redis_probe.ts";
 import { robotId } from "../../../lib/ids.ts";
-import { close, connect } from "../../../robots/redis/connect.ts";
+import { close, connect } from "../../../redis/connect.ts";
 import { START_QUEUE } from "../../../robots/redis/keys.ts";
 import type { RedisState } from "../../../ui/web/client/panel_data.ts";
 import { LiveFeed } from "../../../ui/web/live_feed.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { RedisClock } from "../../../robots/redis/redis_clock.ts";
+import { RedisClock } from "../../../redis/redis_clock.ts";
 import { expect, test, vi } from "vitest";
 import { eventOf } from "../../../robots/redis/event_stream.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";

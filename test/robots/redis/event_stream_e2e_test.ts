@@ -3,11 +3,11 @@
  *
  * @module
  */
-import type { RedisClient } from "../../../robots/redis/client.ts";
+import type { RedisClient } from "../../../redis/client.ts";
 import { expect, onTestFinished, test } from "vitest";
-import { close, connect, type RedisRole, whenReady } from "../../../robots/redis/connect.ts";
+import { close, connect, type RedisRole, whenReady } from "../../../redis/connect.ts";
 import { appendEvents, EventReader, quarantine } from "../../../robots/redis/event_stream.ts";
-import { RedisClock } from "../../../robots/redis/redis_clock.ts";
+import { RedisClock } from "../../../redis/redis_clock.ts";
 import { runKeys } from "../../../robots/redis/keys.ts";
 import { robotId } from "../../../lib/ids.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 
 import { chooseHashTags, isRunName, runKeys, type RunName } from "../../../robots/redis/keys.ts";
-import { hashSlot } from "../../../robots/redis/client.ts";
+import { hashSlot } from "../../../redis/client.ts";
 import { groupNames } from "../../../robots/redis/robot_groups.ts";
 import { robotId } from "../../../lib/ids.ts";
 

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 import { robotName } from "../../../lib/ids.ts";
-import { primaryOf } from "../../../robots/redis/client.ts";
+import { primaryOf } from "../../../redis/client.ts";
 import { RESULT_TTL_MS } from "../../../robots/redis/keys.ts";
 import { PIECE_BYTES } from "../../../robots/redis/piece_store.ts";
 import { expireRunKeys } from "../../../robots/redis/run_keyspace.ts";

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 
 import { robotName } from "../../../lib/ids.ts";
-import { AttemptOverError } from "../../../robots/redis/errors.ts";
+import { AttemptOverError } from "../../../robots/redis/attempt.ts";
 import { removeRunKeys } from "../../../robots/redis/run_keyspace.ts";
 import { RunStore } from "../../../robots/redis/run_store.ts";
 import { freshRun, openRedis } from "../../support/redis.ts";

@@ -4,12 +4,12 @@
  * @module
  */
 import { CompletionBarrier } from "../../../robots/redis/completion_barrier.ts";
-import { AttemptOverError } from "../../../robots/redis/errors.ts";
+import { AttemptOverError } from "../../../robots/redis/attempt.ts";
 import { claimWinner } from "../../../robots/redis/winner_key.ts";
-import { primaryOf } from "../../../robots/redis/client.ts";
+import { primaryOf } from "../../../redis/client.ts";
 import { slotNames } from "../../../robots/redis/robot_names.ts";
 import { expect, test, vi } from "vitest";
-import { close } from "../../../robots/redis/connect.ts";
+import { close } from "../../../redis/connect.ts";
 import { eventOf } from "../../../robots/redis/event_stream.ts";
 import { newestEntries } from "../../../robots/redis/scan_stream.ts";
 import { RunStore } from "../../../robots/redis/run_store.ts";

@@ -16,7 +16,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 
-import { installInCache } from "../../../redis_server/cache.ts";
+import { installInCache } from "../../../redis/server/cache.ts";
 import { buildModules } from "../../../tools/build.ts";
 import { bundleBullmq } from "../../../tools/bundle_bullmq.ts";
 import { findFiles, ROOT } from "../../../tools/entries.ts";
@@ -32,7 +32,7 @@ export const CENSUS = "test/simulation/job/census.mjs";
 
 /** Everything that `hearsay run` is built from. */
 const SOURCES = [
-  "{cli,coordinator,lib,proto,redis_server,robots,ui}/**/*.*",
+  "{cli,coordinator,lib,proto,redis,robots,ui}/**/*.*",
   "package-lock.json",
   ...FILES,
   CENSUS,

@@ -12,10 +12,10 @@ import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { environmentOf, type RedisBinary } from "../../../redis_server/binary.ts";
-import { installInCache } from "../../../redis_server/cache.ts";
-import { findRedisExecutable } from "../../../redis_server/find.ts";
-import { runTool } from "../../../redis_server/tool.ts";
+import { environmentOf, type RedisBinary } from "../../../redis/server/binary.ts";
+import { installInCache } from "../../../redis/server/cache.ts";
+import { findRedisExecutable } from "../../../redis/server/find.ts";
+import { runTool } from "../../../redis/server/tool.ts";
 import { cacheDirectory } from "../../../lib/platform/paths.ts";
 import {
   ENTROPY_BYTES,

@@ -9,7 +9,7 @@ import fs from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import type { Writable } from "node:stream";
-import type { RedisBinary } from "../../../redis_server/binary.ts";
+import type { RedisBinary } from "../../../redis/server/binary.ts";
 import { blockingDescriptorOf } from "../runtime/sockets.ts";
 
 /** A server executable and the compiled library, which have passed the self-test together. */

@@ -4,7 +4,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { SOURCES } from "../../../support/architecture.ts";
-import { findRedisExecutable } from "../../../../redis_server/find.ts";
+import { findRedisExecutable } from "../../../../redis/server/find.ts";
 import { simulate, type SimulationError } from "../../../../workbench/programs/mod.ts";
 import {
   ENTROPY_BYTES,

@@ -5,7 +5,7 @@
  */
 import { realpathSync, symlinkSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import type { RedisBinary } from "../../../../redis_server/binary.ts";
+import type { RedisBinary } from "../../../../redis/server/binary.ts";
 import { tempDirectory } from "../../../support/hearsay.ts";
 
 /**
