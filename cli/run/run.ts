@@ -51,7 +51,7 @@ import {
   formatProtocol,
   hasWinner,
 } from "../../robots/protocols/choice.ts";
-import { describeOverlap } from "../../coordinator/settings/overlap.ts";
+import { describeOverlap } from "../../results/overlap.ts";
 import { splitSecret } from "../../coordinator/lifecycle/shares.ts";
 import { planRun, type LaunchOptions } from "../../coordinator/settings/plan.ts";
 import { addSettingOptions } from "../shared/setting_options.ts";

@@ -30,7 +30,7 @@ import { columnsOf, printText, printNotice } from "../../ui/terminal/wrap.ts";
 import { formatProtocol, hasWinner, hasWords } from "../../robots/protocols/choice.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
 import { describeRound } from "../../coordinator/terminal/footer.ts";
-import { observationLines } from "../../ui/terminal/observation_lines.ts";
+import { observationLines } from "../../results/observation_lines.ts";
 import type { RunObservation } from "../../lib/gossip/observation.ts";
 
 interface Flags extends RunFlags {

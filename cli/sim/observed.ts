@@ -15,7 +15,7 @@ import {
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { Tally } from "../../lib/simulation/tally.ts";
 import { renderLine } from "../../ui/terminal/line.ts";
-import { observationLines } from "../../ui/terminal/observation_lines.ts";
+import { observationLines } from "../../results/observation_lines.ts";
 import { table } from "../../ui/terminal/table.ts";
 import { glyphsOf, hasColor, type Output } from "../../ui/terminal/terminal.ts";
 import { columnsOf, printNotice } from "../../ui/terminal/wrap.ts";

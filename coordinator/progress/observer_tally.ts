@@ -6,7 +6,7 @@
 import type { HearsayEvent } from "../../lib/events.ts";
 import type { ObservedRound, RunObservation } from "../../lib/gossip/observation.ts";
 import { type ObservedUpdate, observedUpdateOf } from "../../lib/gossip/observed_event.ts";
-import { CurveSketch } from "../../ui/web/curve_sketch.ts";
+import { CurveSketch } from "../../results/curve_sketch.ts";
 import type { RunCrashes } from "../../robots/redis/run_crashes.ts";
 import type { RunTimeline } from "./run_timeline.ts";
 

@@ -8,9 +8,9 @@ import { capitalize, pluralize } from "../../lib/format.ts";
 import { describeDeliveries, describeNoWordSent } from "../../lib/gossip/deliveries.ts";
 import { describeDeclaredSizes, type GossipResult } from "../../lib/gossip/result.ts";
 import type { RunObservation } from "../../lib/gossip/observation.ts";
-import { CurveSketch } from "../../ui/web/curve_sketch.ts";
+import { CurveSketch } from "../../results/curve_sketch.ts";
 import { type Html, html } from "../../ui/web/html.ts";
-import { coverageByAgeChart, observationCharts } from "../../ui/web/observation_charts.ts";
+import { coverageByAgeChart, observationCharts } from "../../results/observation_charts.ts";
 import {
   describeCoverage,
   describeDieOut,

@@ -17,7 +17,7 @@ import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
 import { simulate } from "../simulator/simulate.ts";
 import type { RunBlock, RunMetadata } from "../../ui/web/client/run.ts";
-import { describeOverlap } from "../../coordinator/settings/overlap.ts";
+import { describeOverlap } from "../../results/overlap.ts";
 import { compileDraft } from "./compile_draft.ts";
 import { withoutFlagAdvice } from "./flag_advice.ts";
 import { planOf, type PlaygroundPlan, protocolOf } from "./plan.ts";

@@ -17,6 +17,7 @@ export const HASHED_DIRECTORIES = [
   "lib",
   "proto",
   "redis",
+  "results",
   "robots",
 ];
 

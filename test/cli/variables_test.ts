@@ -44,7 +44,7 @@ test("accepts every variable of the commands, the sources and the Compose files"
     ...commands.flatMap(variablesOf),
   ];
   const files = globSync([
-    "{apps,bin,cli,coordinator,lab,workbench,lib,redis,robots}/**/*.{ts,mjs}",
+    "{apps,bin,cli,coordinator,lab,workbench,lib,redis,results,robots}/**/*.{ts,mjs}",
     "*.yml",
   ]);
   const mentioned = files.flatMap(

@@ -65,7 +65,8 @@ test.each([["sim"], ["experiment", "--seeds", "2", "--jobs", "1"]])(
 /** Creates a clone without mesh/, workbench/, crdt/ and apps/, with the packages of `npm start`. */
 function lightClone(): string {
   const clone = tempDirectory();
-  const kept = "bin cli coordinator docs/examples lab lib proto redis robots ui package.json";
+  const kept =
+    "bin cli coordinator docs/examples lab lib proto redis results robots ui package.json";
   for (const path of kept.split(" "))
     cpSync(join(ROOT, path), join(clone, path), { recursive: true });
   const { packages } = JSON.parse(readFileSync(join(ROOT, "package-lock.json"), "utf8")) as {

@@ -23,6 +23,7 @@ const DIRECTORIES = [
   "robots/",
   "coordinator/",
   "redis/",
+  "results/",
   "lib/",
   "mesh/",
   "crdt/",

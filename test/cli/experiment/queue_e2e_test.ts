@@ -267,7 +267,9 @@ test(
   async () => {
     const { url } = await startRedis();
     const clone = tempDirectory();
-    for (const name of "bin cli coordinator lab lib proto redis robots ui package.json".split(" "))
+    for (const name of "bin cli coordinator lab lib proto redis results robots ui package.json".split(
+      " ",
+    ))
       cpSync(join(PACKAGE_ROOT, name), join(clone, name), { recursive: true });
     symlinkSync(join(PACKAGE_ROOT, "node_modules"), join(clone, "node_modules"));
     const editClone = (): void => appendFileSync(join(clone, "lab/simulator/world.ts"), "\n");

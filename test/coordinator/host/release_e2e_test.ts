@@ -68,7 +68,9 @@ test("a host refuses a coordinator of version 0.1.0, and tells it why", async ()
 
 test("a change to a message keeps a host out, even if it was made after the host started", async () => {
   const clone = tempDirectory();
-  for (const path of "bin cli coordinator lab lib proto redis robots ui package.json".split(" "))
+  for (const path of "bin cli coordinator lab lib proto redis results robots ui package.json".split(
+    " ",
+  ))
     cpSync(join(ROOT, path), join(clone, path), { recursive: true });
   symlinkSync(join(ROOT, "node_modules"), join(clone, "node_modules"), "junction");
   const run = freshRun();

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { simCommandOf } from "../../../coordinator/results/sim_command.ts";
+import { simCommandOf } from "../../../results/sim_command.ts";
 import { describeFaults } from "../../../lib/faults/describe.ts";
 import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { indexesOf } from "../../../lib/knowledge.ts";

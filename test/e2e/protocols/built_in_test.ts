@@ -9,7 +9,7 @@ import { nextEntries } from "../../../robots/redis/scan_stream.ts";
 import { secretCodec } from "../../../robots/secret/codec.ts";
 import { byTier, LONG } from "../../support/runs.ts";
 import { finish, ONE_WORD, setUp } from "./fixture.ts";
-import { simCommandOf } from "../../../coordinator/results/sim_command.ts";
+import { simCommandOf } from "../../../results/sim_command.ts";
 
 type Row = [
   protocol: string,

@@ -2,7 +2,7 @@
 import { mkdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
 import { describe, expect, test } from "vitest";
-import { describeOverlap } from "../../../coordinator/settings/overlap.ts";
+import { describeOverlap } from "../../../results/overlap.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
 import {

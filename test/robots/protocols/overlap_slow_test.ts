@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 
 import { planSimulation } from "../../../lab/sweep/plan.ts";
-import { describeOverlap } from "../../../coordinator/settings/overlap.ts";
+import { describeOverlap } from "../../../results/overlap.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
 import { experiment } from "../../cli/experiment/support.ts";
 import { hearsayInProcess } from "../../cli/in_process.ts";

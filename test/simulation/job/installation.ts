@@ -32,7 +32,7 @@ export const CENSUS = "test/simulation/job/census.mjs";
 
 /** Everything that `hearsay run` is built from. */
 const SOURCES = [
-  "{cli,coordinator,lib,proto,redis,robots,ui}/**/*.*",
+  "{cli,coordinator,lib,proto,redis,results,robots,ui}/**/*.*",
   "package-lock.json",
   ...FILES,
   CENSUS,

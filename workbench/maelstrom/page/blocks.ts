@@ -8,7 +8,7 @@ import { stringifyJson } from "../../../lib/json.ts";
 import type { HistoryEvent, Json, Operation, ProcessId } from "../../checkers/history.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
 import type { MessageEvent } from "../record/record.ts";
-import { pack } from "../../../ui/web/report_page.ts";
+import { pack } from "../../../ui/web/packed_data.ts";
 import { BlockWriter } from "../../../ui/web/block_writer.ts";
 import type { RunBlock } from "../../../ui/web/client/run.ts";
 import type { OperationRow } from "./client/operation_row.ts";

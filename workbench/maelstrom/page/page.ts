@@ -15,7 +15,7 @@ import { latencyChart, lineChart, LATENCY_AXIS_LABEL } from "./chart.ts";
 import { type FaultSpan, faultSpans } from "../record/fault_spans.ts";
 import { html, markup, type Html } from "../../../ui/web/html.ts";
 import { dataElement, renderDocument } from "../../../ui/web/page.ts";
-import { pack, runElements } from "../../../ui/web/report_page.ts";
+import { pack, runElements } from "../../../ui/web/packed_data.ts";
 import { MESSAGES, playerElements, STATUS } from "../../../ui/web/player_markup.ts";
 import type { RunMetadata } from "../../../ui/web/client/run.ts";
 import { loadPageScript } from "../../../ui/web/page_script.ts";

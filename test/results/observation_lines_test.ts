@@ -4,10 +4,10 @@
  * @module
  */
 import { expect, test } from "vitest";
-import type { ObservedRound, ObservedValues } from "../../../lib/gossip/observation.ts";
-import { UNICODE } from "../../../ui/terminal/glyphs.ts";
-import { renderLine } from "../../../ui/terminal/line.ts";
-import { observationLines } from "../../../ui/terminal/observation_lines.ts";
+import type { ObservedRound, ObservedValues } from "../../lib/gossip/observation.ts";
+import { UNICODE } from "../../ui/terminal/glyphs.ts";
+import { renderLine } from "../../ui/terminal/line.ts";
+import { observationLines } from "../../results/observation_lines.ts";
 
 function curveOf(
   length: number,

@@ -6,29 +6,29 @@
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
-import { networkOf, networkRules } from "../../lib/faults/network_rules.ts";
-import { DELAY_MS_MAX, type FaultPlan, isOutageRule, type Rule } from "../../lib/faults/plan.ts";
-import { restrictPlan } from "../../lib/faults/restrict_plan.ts";
-import { ownCommand } from "../../lib/platform/own_command.ts";
-import { hasFlowControl, type RunConfig } from "../../robots/redis/run_config.ts";
+import { networkOf, networkRules } from "../lib/faults/network_rules.ts";
+import { DELAY_MS_MAX, type FaultPlan, isOutageRule, type Rule } from "../lib/faults/plan.ts";
+import { restrictPlan } from "../lib/faults/restrict_plan.ts";
+import { ownCommand } from "../lib/platform/own_command.ts";
+import { hasFlowControl, type RunConfig } from "../robots/redis/run_config.ts";
 import {
   hasWinner,
   hasWords,
   isAntiEntropy,
   lastObservedRound,
   withParameters,
-} from "../../robots/protocols/choice.ts";
-import { formatTopology } from "../../lib/gossip/topology.ts";
+} from "../robots/protocols/choice.ts";
+import { formatTopology } from "../lib/gossip/topology.ts";
 import {
   durationOrRange,
   plainSettings,
   settingArguments,
   type SettingValues,
   protocolSettings,
-} from "../../robots/settings.ts";
-import { jsonArgument, shellCommand } from "../../ui/terminal/printable.ts";
-import { VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
-import { latencyArgument } from "../../lib/gossip/network.ts";
+} from "../robots/settings.ts";
+import { jsonArgument, shellCommand } from "../ui/terminal/printable.ts";
+import { VIRTUAL_MS_MAX } from "../lib/simulation/scenario.ts";
+import { latencyArgument } from "../lib/gossip/network.ts";
 
 /** Longest quiet period or time limit to pass on. Virtual time ends after about an hour. */
 const DURATION_MS_MAX = 600_000;

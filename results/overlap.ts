@@ -4,15 +4,15 @@
  *
  * @module
  */
-import { FaultInjector } from "../../lib/faults/fault_injector.ts";
-import type { FaultPlan, RuleKind } from "../../lib/faults/plan.ts";
-import { formatDuration } from "../../lib/format.ts";
-import type { WordStream } from "../../lib/gossip/deliveries.ts";
-import { linkLatency, type NetworkSettings, transmissionMs } from "../../lib/gossip/network.ts";
-import { robotName } from "../../lib/ids.ts";
-import { randomBelow, seededRandom } from "../../lib/random.ts";
-import { encodedBytesOf } from "../../robots/secret/flow_control.ts";
-import { type ProtocolChoice, underlyingBuiltIn } from "../../robots/protocols/choice.ts";
+import { FaultInjector } from "../lib/faults/fault_injector.ts";
+import type { FaultPlan, RuleKind } from "../lib/faults/plan.ts";
+import { formatDuration } from "../lib/format.ts";
+import type { WordStream } from "../lib/gossip/deliveries.ts";
+import { linkLatency, type NetworkSettings, transmissionMs } from "../lib/gossip/network.ts";
+import { robotName } from "../lib/ids.ts";
+import { randomBelow, seededRandom } from "../lib/random.ts";
+import { encodedBytesOf } from "../robots/secret/flow_control.ts";
+import { type ProtocolChoice, underlyingBuiltIn } from "../robots/protocols/choice.ts";
 
 /**
  * Each late reply adds a push, and the residue is e to the power of minus the pushes per robot. A

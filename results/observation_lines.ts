@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { formatThousands, pluralize } from "../../lib/format.ts";
-import { formatObserved, type RunObservation } from "../../lib/gossip/observation.ts";
-import { axisFraction, extent, fittedAxis } from "../web/axis.ts";
-import { CurveSketch, type CurveStretch } from "../web/curve_sketch.ts";
-import type { Glyphs } from "./glyphs.ts";
-import { clipLine, printableLine, span, type TerminalLine } from "./line.ts";
+import { formatThousands, pluralize } from "../lib/format.ts";
+import { formatObserved, type RunObservation } from "../lib/gossip/observation.ts";
+import { axisFraction, extent, fittedAxis } from "../ui/web/axis.ts";
+import { CurveSketch, type CurveStretch } from "./curve_sketch.ts";
+import type { Glyphs } from "../ui/terminal/glyphs.ts";
+import { clipLine, printableLine, span, type TerminalLine } from "../ui/terminal/line.ts";
 
 export interface ObservationSpace {
   readonly glyphs: Glyphs;

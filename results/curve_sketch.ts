@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { ObservedRound, RunObservation } from "../../lib/gossip/observation.ts";
+import type { ObservedRound, RunObservation } from "../lib/gossip/observation.ts";
 
 /** Gives a chart about one stretch per pixel. It must be even, because stretches merge in pairs. */
 const STRETCHES_MAX = 256;

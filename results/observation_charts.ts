@@ -5,12 +5,12 @@
  *
  * @module
  */
-import { formatDuration, formatThousands, pluralize } from "../../lib/format.ts";
-import { formatObserved } from "../../lib/gossip/observation.ts";
-import { axisFraction, extent, fittedAxis, valueAxis } from "./axis.ts";
+import { formatDuration, formatThousands, pluralize } from "../lib/format.ts";
+import { formatObserved } from "../lib/gossip/observation.ts";
+import { axisFraction, extent, fittedAxis, valueAxis } from "../ui/web/axis.ts";
 import type { CurveSketch } from "./curve_sketch.ts";
-import { type Html, html } from "./html.ts";
-import { niceStep } from "./nice_step.ts";
+import { type Html, html } from "../ui/web/html.ts";
+import { niceStep } from "../ui/web/nice_step.ts";
 
 // Lengths are in the units of the chart's view box, which are pixels on a phone.
 const WIDTH = 320;

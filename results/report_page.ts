@@ -4,35 +4,34 @@
  *
  * @module
  */
-import { gzipSync } from "node:zlib";
-import { stringifyJson } from "../../lib/json.ts";
+import { pack, runElements } from "../ui/web/packed_data.ts";
 import {
   describeCosts,
   describeObservedCosts,
   describeResidue,
   measurementTable,
-} from "../../lib/gossip/measurements.ts";
-import { TRACED_WORDS_MAX } from "../../lib/knowledge.ts";
-import { formatCountsByName } from "./client/messages.ts";
-import type { ReportWords } from "./client/panel_data.ts";
+} from "../lib/gossip/measurements.ts";
+import { TRACED_WORDS_MAX } from "../lib/knowledge.ts";
+import { formatCountsByName } from "../ui/web/client/messages.ts";
+import type { ReportWords } from "../ui/web/client/panel_data.ts";
 import {
   describeSetup,
   hasNamedMessages,
   type RunBlock,
   type RunMetadata,
   unitOf,
-} from "./client/run.ts";
-import { html, type Html } from "./html.ts";
-import { loadPageScript } from "./page_script.ts";
-import { dataElement, type PageKind, renderDocument } from "./page.ts";
-import { MESSAGES, playerElements, SECRET, STATUS } from "./player_markup.ts";
-import { describeDeclaredSizes, type GossipResult } from "../../lib/gossip/result.ts";
-import { capitalize, formatThousands } from "../../lib/format.ts";
+} from "../ui/web/client/run.ts";
+import { html, type Html } from "../ui/web/html.ts";
+import { loadPageScript } from "../ui/web/page_script.ts";
+import { dataElement, type PageKind, renderDocument } from "../ui/web/page.ts";
+import { MESSAGES, playerElements, SECRET, STATUS } from "../ui/web/player_markup.ts";
+import { describeDeclaredSizes, type GossipResult } from "../lib/gossip/result.ts";
+import { capitalize, formatThousands } from "../lib/format.ts";
 import { CurveSketch } from "./curve_sketch.ts";
 import { coverageByAgeChart, observationCharts } from "./observation_charts.ts";
-import { formatObserved, type RunObservation } from "../../lib/gossip/observation.ts";
-import { type DeliveryMeasurements, describeDeliveries } from "../../lib/gossip/deliveries.ts";
-import { describeCongestion } from "../../lib/gossip/network.ts";
+import { formatObserved, type RunObservation } from "../lib/gossip/observation.ts";
+import { type DeliveryMeasurements, describeDeliveries } from "../lib/gossip/deliveries.ts";
+import { describeCongestion } from "../lib/gossip/network.ts";
 
 /** With more robots than this, the ring alone no longer shows who knows how much. */
 const SMALL_RUN_ROBOTS_MAX = 100;
@@ -92,7 +91,7 @@ export async function reportPage(report: ReportContent): Promise<string> {
     kind,
     title: `${verdict} · ${title}`,
     ...(hasReplay && {
-      script: await loadPageScript(new URL("client/report.ts", import.meta.url)),
+      script: await loadPageScript(new URL("../ui/web/client/report.ts", import.meta.url)),
       data,
     }),
     main: html`<main class="report">
@@ -282,26 +281,4 @@ function figuresList({ figures, result, settings, words }: ReportContent): Html 
       </div>`,
   );
   return html`<dl class="figures">${items}</dl>`;
-}
-
-/**
- * Embeds robot and message data separately, so that the page can show the robots before it has
- * loaded all messages.
- */
-export function runElements({ robots, messages }: RunBlock): Html[] {
-  const parts = [
-    ["robots", robots, robots.robots.length + (robots.rounds?.length ?? 0)],
-    ["messages", messages, messages.outcomes.length],
-  ] as const;
-  return parts
-    .filter(([, , events]) => events > 0)
-    .map(([name, block]) => dataElement(`class="${name}-block"`, pack(block)));
-}
-
-/**
- * Encodes a value as base64 gzipped JSON. The output is deterministic, because Node sets the gzip
- * timestamp to zero.
- */
-export function pack(value: unknown): string {
-  return gzipSync(stringifyJson(value)).toString("base64");
 }
