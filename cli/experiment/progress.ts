@@ -9,12 +9,8 @@ import { createProgressView, LOG_INTERVAL_MS, LONG_RUN_MS } from "../../ui/termi
 import { canRedraw } from "../../ui/terminal/terminal.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { isObserved } from "../../lab/experiment/combination.ts";
-import {
-  type ExperimentRow,
-  failureKey,
-  type RunBatch,
-  type RowJournal,
-} from "../../lab/experiment/rows.ts";
+import type { RowJournal } from "../../lab/experiment/journal.ts";
+import { type ExperimentRow, failureKey, type RunBatch } from "../../lab/experiment/rows.ts";
 import type { BatchProgress, RunSource } from "../../lab/experiment/runner.ts";
 import type { QueueStatus } from "../../lab/queue/queue_runner.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";

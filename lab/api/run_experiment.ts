@@ -10,7 +10,8 @@ import type { DeclaredSizes } from "../../lib/gossip/result.ts";
 import { reportedRows, UNLIMITED_UPLOADS } from "../experiment/csv.ts";
 import { firstRunsCheck } from "../experiment/measure.ts";
 import { planExperiment, SEEDS_DEFAULT } from "../experiment/plan.ts";
-import { RowJournal, type RunBatch } from "../experiment/rows.ts";
+import { RowJournal } from "../experiment/journal.ts";
+import type { RunBatch } from "../experiment/rows.ts";
 import { type BatchProgress, runBatches, SimulatedRunner } from "../experiment/runner.ts";
 import { subjectOf } from "../experiment/summarize.ts";
 import {

@@ -8,13 +8,8 @@ import { durationArgument } from "../../lib/format.ts";
 import { CURVE_COLUMNS, namesOf } from "../../lib/gossip/observation.ts";
 import { type ExperimentSubject, type ExperimentSummary, measureNames } from "../charts/summary.ts";
 import { costPeriodOf } from "./combination.ts";
-import {
-  type ExperimentRow,
-  type InterruptedRun,
-  isUnreached,
-  type RowJournal,
-  type RunBatch,
-} from "./rows.ts";
+import type { RowJournal } from "./journal.ts";
+import { type ExperimentRow, type InterruptedRun, isUnreached, type RunBatch } from "./rows.ts";
 
 /** The upload counts of a run without a bandwidth limit, if other runs have one. */
 export const UNLIMITED_UPLOADS = { dropped: 0, backlog: 0, saturated: 0 };

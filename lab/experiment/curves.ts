@@ -5,7 +5,8 @@
  * @module
  */
 import type { CurveSummary, MeanPoint } from "../charts/summary.ts";
-import type { RowJournal, RunBatch } from "./rows.ts";
+import type { RowJournal } from "./journal.ts";
+import type { RunBatch } from "./rows.ts";
 
 /** About one point for every three pixels of a chart, and a few megabytes for a whole page. */
 const POINTS_MAX = { each: 300, all: 100_000 };

@@ -7,7 +7,8 @@ import { quote } from "../../lib/format.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { MEASURE_NAMES, measureNames, measureOf } from "../charts/summary.ts";
 import { wordSubjectOf } from "./combination.ts";
-import type { RowJournal, RunBatch } from "./rows.ts";
+import type { RowJournal } from "./journal.ts";
+import type { RunBatch } from "./rows.ts";
 
 /** The page also offers the milestones, but only `--coverage` makes a run end at one of them. */
 export const SECRET_MEASURES = MEASURE_NAMES.filter(

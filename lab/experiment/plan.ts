@@ -33,7 +33,8 @@ import {
 import { shellCommand } from "../../ui/terminal/printable.ts";
 import { type Factor, TOTAL_NAMES } from "../charts/summary.ts";
 import { defaultTimeoutMs, hasPeerBlocks, hideSecret, planSimulation } from "../sweep/plan.ts";
-import { batchKeys, type RunBatch, TARGET_READINGS } from "./rows.ts";
+import { batchKeys } from "./journal.ts";
+import { type RunBatch, TARGET_READINGS } from "./rows.ts";
 import {
   type RealPlacement,
   type Combination,

@@ -11,12 +11,12 @@ import { isOutageRule } from "../../lib/faults/plan.ts";
 import { formatDuration } from "../../lib/format.ts";
 import { heapMbOf } from "../sweep/plan.ts";
 import type { Combination, SimulatedCombination } from "./combination.ts";
+import type { RowJournal } from "./journal.ts";
 import {
   type ExperimentRow,
   failedRow,
   type InterruptedRun,
   rowOf,
-  type RowJournal,
   type RunBatch,
 } from "./rows.ts";
 import { availableParallelism } from "node:os";

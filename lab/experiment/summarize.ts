@@ -21,13 +21,8 @@ import { costPeriodOf, isObserved, isStream, wordSubjectOf } from "./combination
 import { summarizeCurves } from "./curves.ts";
 import { estimateMean, estimateProbability } from "./estimates.ts";
 import { hideSecret } from "../sweep/plan.ts";
-import {
-  type ExperimentRow,
-  failureKey,
-  isUnreached,
-  type RowJournal,
-  type RunBatch,
-} from "./rows.ts";
+import type { RowJournal } from "./journal.ts";
+import { type ExperimentRow, failureKey, isUnreached, type RunBatch } from "./rows.ts";
 import {
   formatSetting,
   SETTINGS,

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 import { summaryLines } from "../../../cli/experiment/report.ts";
 import { chartFigure, chartSvg } from "../../../lab/charts/charts.ts";
 import { planExperiment } from "../../../lab/experiment/plan.ts";
-import { RowJournal } from "../../../lab/experiment/rows.ts";
+import { RowJournal } from "../../../lab/experiment/journal.ts";
 import { summarize } from "../../../lab/experiment/summarize.ts";
 import { RESERVED_NAMES } from "../../../robots/protocols/observer.ts";
 import { listSettings, settingColumn } from "../../../robots/settings.ts";

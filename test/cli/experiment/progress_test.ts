@@ -1,6 +1,7 @@
 /** Tests the progress of an experiment, whose runs take a scripted time. */
 import { expect, onTestFinished, test, vi } from "vitest";
-import type { ExperimentRow, RowJournal, RunBatch } from "../../../lab/experiment/rows.ts";
+import type { RowJournal } from "../../../lab/experiment/journal.ts";
+import type { ExperimentRow, RunBatch } from "../../../lab/experiment/rows.ts";
 import { type ExperimentRunner, runBatches } from "../../../lab/experiment/runner.ts";
 import { sleep } from "../../../lib/platform/deadline.ts";
 import { ExperimentProgress } from "../../../cli/experiment/progress.ts";

@@ -1,0 +1,250 @@
+/**
+ * The journal of an experiment. Each row is appended as soon as its run ends, so that an experiment can
+ * be resumed even after it was killed. A journal belongs to the release that created it, and other
+ * releases only read it.
+ *
+ * @module
+ */
+import { hash } from "node:crypto";
+import {
+  appendFileSync,
+  closeSync,
+  existsSync,
+  openSync,
+  readSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { z } from "zod";
+import type { ObservedRound } from "../../lib/gossip/observation.ts";
+import { replaceControls } from "../../lib/json.ts";
+import { readCodeHash } from "../../lib/platform/code_hash.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
+import { VERSION } from "../../lib/platform/version.ts";
+import type { SettingValues } from "../../robots/settings.ts";
+import type { RobotSeries } from "../simulator/series.ts";
+import { type ExperimentRow, type RunBatch, simulatedRowSchema } from "./rows.ts";
+
+/** A journal is read in pieces of this size, each of which usually holds many lines. */
+const READ_BYTES = 1 << 20;
+
+/** A journal may come from someone else, and its values end up in a table and in commands. */
+const journalLine = z.object({
+  ...simulatedRowSchema.shape,
+  id: z.string(),
+  overload: z.string().optional(),
+  directory: z.string().optional(),
+});
+
+/**
+ * The first line of a journal, which keeps an experiment from overwriting unrelated files. Another one
+ * is appended whenever the code has changed within a release, as it does in a clone.
+ */
+const journalHeader = z.strictObject({
+  format: z.literal("hearsay-experiment"),
+  hearsay: z.string().regex(/^[\w.+-]{1,64}$/),
+  codeHash: z.string(),
+});
+
+/** The header of release 0.1.0, which has only the format, and the fields that it implies. */
+const BARE_HEADER = {
+  text: '{"format":"hearsay-experiment"}\n',
+  hearsay: "0.1.0",
+  codeHash: "c645883e8f45b3368d629ae06defe7b93fb8d92b5d1d8fa788233562ba637de2",
+};
+
+/**
+ * Returns a function that hashes everything on which the rows of a batch depend. A row is therefore
+ * never reused after a change to a protocol, an edge list, a fault plan or hearsay itself.
+ *
+ * The hashed text is part of the journal's format, because only a key ties a stored row to its
+ * settings. If `series` changes for the same settings, `keyFor` must undo that for older code.
+ */
+export function batchKeys(
+  targetCoverage: number,
+): (series: RobotSeries, settings: SettingValues, placement?: unknown) => BatchKeys {
+  const ownHash = readCodeHash();
+  return (series, settings, placement) => {
+    const sorted = Object.entries(settings)
+      .filter(([, value]) => value !== undefined)
+      .map(String)
+      .sort();
+    const keyFor = (codeHash: string): string => {
+      const text = JSON.stringify([[codeHash, targetCoverage], series, sorted, placement]);
+      return hash("sha256", text).slice(0, 16);
+    };
+    return { key: keyFor(ownHash), keyFor };
+  };
+}
+
+type BatchKeys = Pick<RunBatch, "key" | "keyFor">;
+
+export class RowJournal {
+  /** The release that wrote the journal, unless it is this one. No row may then be added. */
+  readonly otherRelease: string | undefined;
+  /** The hashes of the code that has written to the journal, oldest first. */
+  readonly #codeHashes: string[] = [];
+  readonly #path: string | undefined;
+  readonly #rows = new Map<string, ExperimentRow>();
+  readonly #curves = new Map<string, LineSpan>();
+
+  /**
+   * Opens or creates a journal. Failed runs of this release are not loaded, so they are tried again.
+   *
+   * @param path The file. Without one, the rows are kept only in memory, and have no curves.
+   * @param outputs The other files of the experiment.
+   * @param again Whether to discard earlier rows, and to allow overwriting any of the files.
+   * @throws UserError (exit code 2) if one of the files exists, but not from an experiment.
+   */
+  constructor(path?: string, outputs: readonly string[] = [], again = false) {
+    this.#path = path;
+    if (path === undefined) return;
+    const lines = readLines(path);
+    const first = again || !existsSync(path) ? undefined : lines.next().value?.text;
+    const header = first === BARE_HEADER.text ? BARE_HEADER : parseLine(journalHeader, first);
+    if (header === undefined || !first?.endsWith("\n")) {
+      const existing = [...outputs, path].find((file) => existsSync(file));
+      if (existing !== undefined && !again)
+        throw new UserError(
+          `${existing} exists; choose another --out, or replace it with --again`,
+          2,
+        );
+      writeFileSync(path, headerLine(readCodeHash()));
+      return;
+    }
+    const isOwn = header !== BARE_HEADER && header.hearsay === VERSION;
+    if (!isOwn) this.otherRelease = header.hearsay;
+    this.#codeHashes.push(header.codeHash);
+    for (const { text, ...span } of lines) {
+      if (isOwn && !text.endsWith("\n")) appendFileSync(path, "\n");
+      // If the line was edited, or cut short by a crash or a full disk, its run is repeated.
+      const line = parseLine(journalLine, text) ?? parseLine(journalHeader, text);
+      if (line === undefined) continue;
+      if ("codeHash" in line) this.#codeHashes.push(line.codeHash);
+      else if (!isOwn || line.status !== "failed") {
+        const { id, ...row } = line;
+        this.#remember(id, row, span);
+      }
+    }
+    const codeHash = readCodeHash();
+    if (isOwn && this.#codeHashes.at(-1) !== codeHash) appendFileSync(path, headerLine(codeHash));
+  }
+
+  /**
+   * Returns the batches with the keys of the latest code that has stored any of their runs. All get the
+   * same code, so that a table never mixes the rows of two simulators.
+   */
+  findStored(batches: readonly RunBatch[]): RunBatch[] | undefined {
+    return this.#codeHashes
+      .toReversed()
+      .values()
+      .map((codeHash) => batches.map((batch) => ({ ...batch, key: batch.keyFor(codeHash) })))
+      .find((stored) => stored.some((batch) => this.rowsOf(batch).length > 0));
+  }
+
+  /** Number of rows, including those of other settings. */
+  get size(): number {
+    return this.#rows.size;
+  }
+
+  get({ key }: RunBatch, seed: number): ExperimentRow | undefined {
+    return this.#rows.get(`${key}:${seed}`);
+  }
+
+  /** Returns the finished rows of a batch, in the order of their seeds. */
+  rowsOf(batch: RunBatch): (ExperimentRow & { readonly seed: number })[] {
+    return batch.seeds.flatMap((seed) => {
+      const row = this.get(batch, seed);
+      return row ? [{ ...row, seed }] : [];
+    });
+  }
+
+  /** Returns the names that the observers of these batches have returned, in order of appearance. */
+  observedNames(batches: readonly RunBatch[]): string[] {
+    const rows = batches.values().flatMap((batch) => this.rowsOf(batch));
+    return [...new Set(rows.flatMap(({ names = [] }) => names))];
+  }
+
+  /**
+   * Reads the observed rounds of a run from the file. There are none if it failed or has not finished.
+   *
+   * @throws UserError if the journal was removed or replaced.
+   */
+  readCurve({ key }: RunBatch, seed: number): readonly ObservedRound[] {
+    const id = `${key}:${seed}`;
+    const span = this.#curves.get(id);
+    if (this.#path === undefined || span === undefined) return [];
+    const text = readSpan(this.#path, span).toString();
+    if (!text.startsWith(`{"id":"${id}"`))
+      throw new UserError(`cannot read ${this.#path}: another program has changed it`);
+    return (JSON.parse(replaceControls(text)) as ExperimentRow).curve!;
+  }
+
+  /** @throws UserError if the journal cannot be written. */
+  add({ key }: RunBatch, seed: number, row: ExperimentRow): void {
+    const id = `${key}:${seed}`;
+    if (this.#path === undefined) return this.#remember(id, row);
+    const line = Buffer.from(`${JSON.stringify({ id, ...row })}\n`);
+    try {
+      appendFileSync(this.#path, line);
+      const { length } = line;
+      this.#remember(id, row, { offset: statSync(this.#path).size - length, length });
+    } catch (error) {
+      throw new UserError(`cannot write ${this.#path}: ${(error as Error).message}`);
+    }
+  }
+
+  #remember(id: string, { curve, ...row }: ExperimentRow, span?: LineSpan): void {
+    this.#rows.set(id, row);
+    if (curve && span) this.#curves.set(id, span);
+  }
+}
+
+function headerLine(codeHash: string): string {
+  return `${JSON.stringify({ format: "hearsay-experiment", hearsay: VERSION, codeHash })}\n`;
+}
+
+function parseLine<T>(schema: z.ZodType<T>, text = ""): T | undefined {
+  try {
+    return schema.safeParse(JSON.parse(replaceControls(text))).data;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The position of a line in a journal, in bytes. */
+interface LineSpan {
+  readonly offset: number;
+  readonly length: number;
+}
+
+/** Yields each line with its terminator, if any. A journal with curves may not fit in one string. */
+function* readLines(path: string): Generator<LineSpan & { readonly text: string }, undefined> {
+  let rest = Buffer.alloc(0);
+  for (let offset = 0; ;) {
+    let length = rest.indexOf("\n") + 1;
+    if (length === 0) {
+      const chunk = readSpan(path, { offset: offset + rest.length, length: READ_BYTES });
+      rest = Buffer.concat([rest, chunk]);
+      if (chunk.length > 0) continue;
+      if (rest.length === 0) return;
+      length = rest.length;
+    }
+    yield { offset, length, text: rest.toString("utf8", 0, length) };
+    rest = rest.subarray(length);
+    offset += length;
+  }
+}
+
+function readSpan(path: string, { offset, length }: LineSpan): Buffer {
+  let file: number | undefined;
+  try {
+    file = openSync(path, "r");
+    const buffer = Buffer.allocUnsafe(length);
+    return buffer.subarray(0, readSync(file, buffer, 0, length, offset));
+  } catch (error) {
+    throw new UserError(`cannot read ${path}: ${(error as Error).message}`, 2);
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
+}
