@@ -46,9 +46,9 @@ function serve({ config, source, plan }: ObserverSettings): void {
     }
     try {
       const row = callWithTimeout(() => runner.observe(reports, missingReports), timeoutMs);
-      const { names, answer, notes } = runner.observation;
+      const { names, answer, notes, advice } = runner.observation;
       reply({
-        update: { row, names, answer, notes, violation: runner.violation },
+        update: { row, names, answer, notes, advice, violation: runner.violation },
         end: endOf(runner),
       });
     } catch (error) {

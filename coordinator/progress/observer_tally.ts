@@ -37,7 +37,7 @@ export class ObserverTally {
 
   /** Returns the result so far. Its costs end with the latest observed round. */
   result(startedAtMs: number, gossipMs: number): RunObservation {
-    const { row, names = [], answer, notes = [] } = this.latest ?? {};
+    const { row, names = [], answer, notes = [], advice } = this.latest ?? {};
     const { timeMs = 0, values = {} } = row ?? {};
     const run = { startedAtMs, endedAtMs: startedAtMs + timeMs, gossipMs };
     const totals = this.#timeline.measure(run)?.end ?? null;
@@ -47,6 +47,7 @@ export class ObserverTally {
       curve: this.curve,
       answer,
       notes,
+      advice,
       survivors: this.#crashes.survivors,
       totals,
     };

@@ -117,6 +117,12 @@ export function swarmScenario(
   return scenario;
 }
 
+/** Says when the faults of a swarm end, as a whole line: `faults end after ..., depending on the seed`. */
+export function describeSwarmFaultEnd(base: RobotScenario): string {
+  const rounds = `${PHASE_PERIODS_MIN} to ${PHASE_PERIODS_MAX} rounds`;
+  return `faults end ${base.stream ? `${rounds} after one of the words` : `after ${rounds}`}, depending on the seed`;
+}
+
 /**
  * The settings that are randomized for each seed. If the caller marks the latency as fixed, the
  * jitter is not randomized either.

@@ -33,6 +33,8 @@ export interface RunObservation {
   readonly answer?: string | undefined;
   /** Remarks for the user, such as the observer's last `note`. */
   readonly notes: readonly string[];
+  /** The remedy for the observer's own note, which is then the first. It may name options. */
+  readonly advice?: string | undefined;
   /** Number of robots that do not crash for good. */
   readonly survivors: number;
   /** The survivors' ticks and costs until the last round. Null if a real run cannot tell. */

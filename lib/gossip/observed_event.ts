@@ -8,7 +8,10 @@ import { formatThousands, pluralize } from "../format.ts";
 import { formatObserved, type ObservedRound, type RunObservation } from "./observation.ts";
 
 /** A row of a curve, with the names, the answer and the notes as of that round. */
-export interface ObservedUpdate extends Pick<RunObservation, "names" | "answer" | "notes"> {
+export interface ObservedUpdate extends Pick<
+  RunObservation,
+  "names" | "answer" | "notes" | "advice"
+> {
   readonly row: ObservedRound;
   /** The violation that the observer has declared in this round, in its own words. */
   readonly violation?: string | undefined;

@@ -89,6 +89,7 @@ export class ObserverRunner {
   #answer: string | undefined;
   #violation: string | undefined;
   #note: string | undefined;
+  #advice: string | undefined;
   /** Whether the observer has ever returned `done: false`, and so waits for something. */
   #hasGoal = false;
   /** The event for which the run has last waited although the observer was done. */
@@ -126,6 +127,7 @@ export class ObserverRunner {
       curve: this.#curve,
       answer: this.#answer,
       notes,
+      advice: this.#advice,
     };
   }
 
@@ -148,6 +150,10 @@ export class ObserverRunner {
       this.#answer = textOf("answer", answer);
       this.#violation = textOf("violation", violation);
       this.#note = textOf("note", note);
+      // Any other value with this name is a measurement.
+      const advice = typeof numbers["advice"] === "string" ? numbers["advice"] : undefined;
+      if (advice !== undefined) delete numbers["advice"];
+      this.#advice = this.#note && textOf("advice", advice);
       this.#hasGoal ||= done === false;
       const ending = this.#endingOf(row, done === true);
       const isFinal = ending !== undefined && this.#violation === undefined;
