@@ -5,11 +5,11 @@
  * @module
  */
 import { spawn } from "node:child_process";
-import { writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { Command } from "commander";
 import { PACKAGE_ROOT, RUNS_FROM_SOURCE } from "../lib/platform/paths.ts";
 import { UserError } from "../lib/platform/user_error.ts";
+import { writeOutput } from "../lib/storage/write_output.ts";
 
 /** The playground's path from the root of a clone and of the package. */
 export const PLAYGROUND = "docs/playground.html";
@@ -42,9 +42,7 @@ async function build(file: string): Promise<void> {
       "cannot build the playground: the bundler is not installed; use the npm package, or a clone after npm run setup",
     );
   });
-  await writeFile(file, page).catch((error: Error) => {
-    throw new UserError(`cannot write the playground: ${error.message}`);
-  });
+  writeOutput(file, page, "the playground");
 }
 
 /** Opens a file without waiting for the result, because xdg-open may run until the browser exits. */

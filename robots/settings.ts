@@ -378,7 +378,7 @@ export const SETTINGS = {
   faults: {
     flag: "--faults",
     group: "More faults",
-    description: "fault plan in JSON; flags such as --loss add to it",
+    description: "fault plan in JSON; further plans and flags such as --loss add to it",
     type: "file",
     acceptsNone: true,
     partOf: "faults",
@@ -447,7 +447,8 @@ type ValueOf<Name extends SettingName> = {
   choice: (typeof SETTINGS)[Name] extends { names: readonly (infer Choice)[] } ? Choice : never;
   "name|file": string;
   text: string;
-  file: string;
+  /** Several fault plans add up. */
+  file: Name extends "faults" ? string | readonly string[] : string;
   latency: string;
   /** In Mbit/s. */
   bandwidth: number;
@@ -536,7 +537,7 @@ export function checkSettings(values: SettingValues, mode?: RunMode): void {
       throw new UserError(`a ${mode ? `${mode} ` : ""}run has no setting ${quote(name)}`, 2);
     if (value === undefined) continue;
     const [requirement, isMet] = requirementOf(setting);
-    if (!isMet(value))
+    if (!(name === "faults" ? [value].flat() : [value]).every(isMet))
       throw new UserError(`${name} must be ${requirement}, got ${quote(value)}`, 2);
     const other = setting.conflicts?.find((each) => values[each as SettingName] !== undefined);
     if (other !== undefined) throw new UserError(`${name} cannot be used with ${other}`, 2);
@@ -549,12 +550,12 @@ export function settingColumn({ flag, type }: Setting): string {
   return flag.slice(2).replaceAll("-", "_") + unit;
 }
 
-/** Formats a value as it is typed on the command line. */
+/** Formats a value as it is typed on the command line, or several fault plans as their sum. */
 export function formatSetting(name: SettingName, value: SettingValues[SettingName]): string {
   if (value === undefined) return "none";
   if (SETTINGS[name].type === "bandwidth") return bandwidthArgument(Number(value));
   const isDuration = SETTINGS[name].type === "duration" && typeof value === "number";
-  return isDuration ? durationArgument(value) : String(value);
+  return isDuration ? durationArgument(value) : [value].flat().join(" + ");
 }
 
 /** Returns the value of a setting that accepts a range: a number if both bounds are equal. */
@@ -575,7 +576,7 @@ export function settingArguments(values: SettingValues): string[] {
   return (Object.keys(values) as SettingName[]).flatMap((name) => {
     const value = values[name] ?? false;
     if (typeof value === "boolean") return value ? [SETTINGS[name].flag] : [];
-    return [SETTINGS[name].flag, formatSetting(name, value)];
+    return [value].flat().flatMap((each) => [SETTINGS[name].flag, formatSetting(name, each)]);
   });
 }
 

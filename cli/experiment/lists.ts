@@ -15,13 +15,13 @@ import { settingOption } from "../shared/setting_options.ts";
 export interface ParsedLists {
   readonly lists: SettingLists;
   /** The options as they were typed, by flag, but without a secret. A switch is `true`. */
-  readonly texts: Readonly<Record<string, string | true>>;
+  readonly texts: Readonly<Record<string, string | readonly string[] | true>>;
 }
 
-/** Adds an option for each setting, which takes a list and may be repeated. */
+/** Adds an option for each setting, which takes a list. Repeating it extends the list, but fault plans add up. */
 export function addListOptions(command: Command): ParsedLists {
   const lists: Record<string, unknown[]> = {};
-  const texts: Record<string, string | true> = {};
+  const texts: Record<string, string | string[] | true> = {};
   for (const setting of listSettings()) {
     const { name, flag, group, acceptsNone } = setting;
     const option = settingOption(setting);
@@ -32,6 +32,7 @@ export function addListOptions(command: Command): ParsedLists {
       splitList(setting, text).map((each) =>
         acceptsNone && each === "none" ? undefined : parse<unknown>(each, undefined),
       );
+    const typed: string[] = [];
     // Commander only reports an invalid value. The listener then collects the list.
     if (option.parseArg) option.argParser((text) => parseList(text)[0]);
     command.on(`option:${option.name()}`, (text: string) => {
@@ -40,10 +41,13 @@ export function addListOptions(command: Command): ParsedLists {
         lists[name] = [true];
       } else if (name === "secret") {
         texts[flag] = "YOUR_SECRET";
-        (lists[name] ??= []).push(text);
+        lists[name] = [text];
       } else {
-        texts[flag] = flag in texts ? `${texts[flag]},${text}` : text;
-        lists[name] = parseList(texts[flag]);
+        typed.push(text);
+        const isSum = name === "faults" && typed.length > 1;
+        texts[flag] = isSum ? typed : typed.join();
+        lists[name] = isSum ? product(typed.map(parseList)).map(sumOf) : parseList(typed.join());
+        command.setOptionValueWithSource(name, [...typed], "cli");
       }
     });
   }
@@ -67,6 +71,12 @@ export function splitList(setting: NamedSetting, text: string): string[] {
       2,
     );
   return setting.type === "name|file" ? values.flatMap(expandParameters) : values;
+}
+
+/** Returns the value of `faults` that has each of the plans other than `none`. */
+function sumOf(plans: readonly unknown[]): unknown {
+  const given = plans.filter(Boolean);
+  return given.length > 1 ? given : given[0];
 }
 
 /** Checks whether a comma is inside an inline fault plan, or in a parameter's list: `rumor:k=1,2`. */

@@ -13,9 +13,6 @@ import { printNotice } from "../../ui/terminal/wrap.ts";
 /** Matches leading hyphens and the dashes and minus signs that word processors put in their place. */
 const DASHES = /^[\p{Pd}\u2212\u00ad]+/u;
 
-/** Flags for which a second value would silently replace requested faults or thresholds. */
-const SINGLE_USE = ["faults", "expect", "consistency-models"];
-
 /** A command that passes only intended arguments on to the nodes. */
 export class NodeTestCommand extends Command {
   override parseOptions(args: string[]): ParseOptionsResult {
@@ -32,7 +29,6 @@ export class NodeTestCommand extends Command {
  */
 function checkArguments(args: readonly string[], options: readonly Option[]): void {
   const names = options.map((option) => option.name());
-  const seen = new Set<Option>();
   let previous: Option | undefined;
   for (let i = 0; i < args.length; i++) {
     const arg = args[i]!;
@@ -44,9 +40,6 @@ function checkArguments(args: readonly string[], options: readonly Option[]): vo
       if (!/^-w(?!orkload)/.test(arg)) checkWord(arg, names, previous?.long === "--bin");
       continue;
     }
-    if (seen.has(option) && SINGLE_USE.includes(option.name()))
-      throw new UserError(`cannot use ${flag} more than once`, 2);
-    seen.add(option);
     previous = option;
     const value = option.required && arg === flag ? args[++i] : undefined;
     if (value !== undefined && DASHES.test(value) && names.includes(nameIn(value)))

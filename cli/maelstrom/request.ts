@@ -22,8 +22,7 @@ import {
   type LatencyDistribution,
   type TestPlan,
 } from "../../workbench/maelstrom/plan.ts";
-import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
-import { readPlan } from "../../coordinator/settings/faults.ts";
+import { addPlans } from "../../coordinator/settings/faults.ts";
 import { announceReplayedCode, readReplay } from "../shared/read_replay.ts";
 import type { SeedFlags } from "../shared/seed_flags.ts";
 import { decodeText } from "../../lib/platform/read_input.ts";
@@ -53,7 +52,7 @@ export interface TestFlags
   readonly latencyDist: LatencyDistribution;
   readonly loss: number;
   readonly duplicate: number;
-  readonly faults?: string;
+  readonly faults?: string | readonly string[];
   readonly nemesis?: readonly NemesisKind[];
   readonly nemesisIntervalMs: number;
   readonly availability?: string;
@@ -104,20 +103,18 @@ export function planOf(flags: TestFlags, args: readonly string[], seed: string):
 }
 
 /**
- * Adds the fault rules from the `--faults` file to the test plan.
+ * Adds the fault rules from the `--faults` files to the test plan.
  *
  * @throws UserError (exit code 2) if the file is invalid or its rules cannot be applied to the
  *   nodes under test.
  */
-export function withFaultFile(plan: TestPlan, { faults: path, module }: TestFlags): TestPlan {
-  if (path === undefined) return plan;
-  const faults = readPlan(path);
-  const problem = findFaultPlanProblem(faults, plan.nodes, module !== undefined);
-  if (problem !== undefined)
-    throw new UserError(`cannot use the fault plan ${path}: ${problem}`, 2);
-  // The rules from the flags may take the plan over the limit on the number of rules.
-  const combined = { ...faults, rules: [...plan.faults.rules, ...faults.rules] };
-  return { ...plan, faults: checkPlan(combined, `cannot use the fault plan ${path}`) };
+export function withFaultFile(plan: TestPlan, { faults: paths, module }: TestFlags): TestPlan {
+  if (paths === undefined) return plan;
+  const faults = addPlans(plan.faults, paths);
+  const added = { rules: faults.rules.slice(plan.faults.rules.length) };
+  const problem = findFaultPlanProblem(added, plan.nodes, module !== undefined);
+  if (problem === undefined) return { ...plan, faults };
+  throw new UserError(`cannot use the fault plan ${String(paths)}: ${problem}`, 2);
 }
 
 /**

@@ -11,6 +11,7 @@ import {
   listSettings,
   type NamedSetting,
   type RunMode,
+  type SettingValues,
 } from "../../robots/settings.ts";
 import { parseSeed } from "./seed_flags.ts";
 import { bandwidth, duration, integerInRange, rate, RenamedOption } from "./values.ts";
@@ -62,6 +63,10 @@ export function settingOption(setting: NamedSetting): Option {
   if (type === "bandwidth") option.argParser(bandwidth);
   if (type === "choice") option.choices(setting.names);
   if (name === "seed") option.argParser(parseSeed);
+  if (name === "faults")
+    option.argParser<SettingValues["faults"]>((text, earlier) =>
+      earlier ? [earlier, text].flat() : text,
+    );
   return option;
 }
 

@@ -12,18 +12,25 @@ import { removeTemporaryFiles, writeAtomically } from "../../lib/storage/write_a
 import type { HearsayEvent } from "../../lib/events.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 import { resultDirectory } from "../../robots/redis/result_directory.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { UserError, type UserExitCode } from "../../lib/platform/user_error.ts";
 import { curveCsv, type RunObservation } from "../../lib/gossip/observation.ts";
 import { decodeText } from "../../lib/platform/read_input.ts";
 
 /** File options for the event log, because the evidence of an invariant violation quotes the secret. */
 const OWNER_ONLY = { mode: 0o600 };
 
+/**
+ * The share of events.jsonl for each kind of event. Messages and ticks add 25 MB per robot and hour,
+ * and must leave room for rare events, such as a death or the win. It holds about 40,000 events.
+ */
+const KIND_BYTES_MAX = 10_000_000;
+
 export const CURVE_FILE = "curve.csv";
 
 export class RunDirectory {
   readonly path: string;
   #events: WriteStream | undefined;
+  readonly #bytesByKind = new Map<string, number>();
   #created = false;
 
   constructor(dir: string, run: RunName, directory?: string) {
@@ -72,6 +79,7 @@ export class RunDirectory {
   }
 
   #openEventLog(): void {
+    this.#bytesByKind.clear();
     this.#events = createWriteStream(join(this.path, "events.jsonl"), OWNER_ONLY);
     // Failing to write the event log must not end the run. Only the winner's file is essential.
     this.#events.on("error", () => {});
@@ -84,8 +92,17 @@ export class RunDirectory {
     await rm(this.path, { recursive: true, force: true });
   }
 
+  /** Appends an event to events.jsonl, unless its kind has used up its share. */
   log(event: HearsayEvent): void {
-    this.#events?.write(`${JSON.stringify(event, bytesAsBase64)}\n`);
+    const { kind, atMs } = event;
+    const before = this.#bytesByKind.get(kind) ?? 0;
+    if (before > KIND_BYTES_MAX) return;
+    const line = JSON.stringify(event, bytesAsBase64);
+    const bytes = before + Buffer.byteLength(line) + 1;
+    this.#bytesByKind.set(kind, bytes);
+    this.#events?.write(
+      `${bytes > KIND_BYTES_MAX ? JSON.stringify({ kind: "omitted", omittedKind: kind, atMs }) : line}\n`,
+    );
   }
 
   /** Writes run.json with the settings and, once known, the outcome. */
@@ -104,7 +121,10 @@ export class RunDirectory {
   }
 
   async #write(name: string, text: string): Promise<void> {
-    await writeAtomically(join(this.path, name), Buffer.from(text), "coordinator");
+    const path = join(this.path, name);
+    await writeAtomically(path, Buffer.from(text), "coordinator").catch((error: unknown) => {
+      throw notWritable(path, error, 1);
+    });
   }
 
   /**
@@ -224,9 +244,9 @@ export async function readRunRecord(directory: string): Promise<RecordedRun | un
   }
 }
 
-function notWritable(path: string, error: unknown): UserError {
+function notWritable(path: string, error: unknown, exitCode: UserExitCode = 2): UserError {
   const { code, message } = error as NodeJS.ErrnoException;
-  return new UserError(`cannot write ${path}: ${REASONS[code ?? ""] ?? message}`, 2);
+  return new UserError(`cannot write ${path}: ${REASONS[code ?? ""] ?? message}`, exitCode);
 }
 
 const REASONS: Record<string, string> = {

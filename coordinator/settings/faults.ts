@@ -76,23 +76,35 @@ export function rulesOf(settings: RuleSettings, reorderMs = REORDER_DELAY_MS): R
 }
 
 /**
- * Builds a plan with the rules from the settings, followed by the rules from the plan file.
+ * Builds a plan with the rules from the settings, followed by the rules from the plan files.
  *
  * @throws UserError (exit code 2) if the settings or the file are invalid.
  */
 export function plannedFaults(
-  settings: RuleSettings & {
-    readonly faults?: string | undefined;
-    readonly reorderMs?: number;
-  },
+  settings: RuleSettings & Pick<SettingValues, "faults"> & { readonly reorderMs?: number },
   parse?: PlanParser,
 ): FaultPlan {
-  const rules = rulesOf(settings, settings.reorderMs);
-  if (settings.faults === undefined) return { rules };
-  const plan = readPlan(settings.faults, parse);
-  // The rules from the settings may take the plan over the limit on the number of rules.
-  const combined = { ...plan, rules: [...rules, ...plan.rules] };
-  return checkPlan(combined, `cannot use the fault plan ${settings.faults}`);
+  return addPlans({ rules: rulesOf(settings, settings.reorderMs) }, settings.faults, parse);
+}
+
+/**
+ * Appends the rules of each plan in `faults` to those of `plan`.
+ *
+ * @throws UserError (exit code 2) if a plan is invalid, or two have different seeds.
+ */
+export function addPlans(
+  plan: FaultPlan,
+  faults: SettingValues["faults"] = [],
+  parse?: PlanParser,
+): FaultPlan {
+  return [faults].flat().reduce((sum, path) => {
+    const action = `cannot use the fault plan ${path}`;
+    const added = readPlan(path, parse);
+    if ((added.seed ?? sum.seed) !== (sum.seed ?? added.seed))
+      throw new UserError(`${action}: an earlier plan has another seed; remove one of them`, 2);
+    // Together, the rules may exceed the limit on their number.
+    return checkPlan({ ...sum, ...added, rules: [...sum.rules, ...added.rules] }, action);
+  }, plan);
 }
 
 /**

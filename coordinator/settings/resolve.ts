@@ -48,6 +48,7 @@ import { decodeText, GZIP_FIRST_BYTE, readInput, readText } from "../../lib/plat
 import { defaultCopies } from "../../robots/secret/distribute.ts";
 import {
   checkSettings,
+  formatSetting,
   SETTINGS,
   SEVERAL_WORDS,
   type SettingName,
@@ -300,7 +301,9 @@ function copiesOf(given: SettingValues, robots: number, words: number, plan: Fau
   const { sources, seed = SETTINGS.seed.default } = given;
   const count = sources === undefined ? undefined : countSources(sources, robots);
   const { survivors } = refuseInvalid(
-    given.crash ? `--crash ${given.crash}` : `the fault plan ${given.faults}`,
+    given.crash
+      ? `--crash ${given.crash}`
+      : `the fault plan ${formatSetting("faults", given.faults)}`,
     () => new PermanentCrashes(plan, { robots, seed, sources }),
   );
   const isStream = given.publishEveryMs !== undefined;

@@ -12,15 +12,18 @@ import {
   existsSync,
   openSync,
   readSync,
+  rmSync,
   statSync,
-  writeFileSync,
 } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { z } from "zod";
 import type { ObservedRound } from "../../lib/gossip/observation.ts";
 import { replaceControls } from "../../lib/json.ts";
 import { readCodeHash } from "../../lib/platform/code_hash.ts";
+import { lockDirectory } from "../../lib/platform/directory_lock.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { VERSION } from "../../lib/platform/version.ts";
+import { writeOutput } from "../../lib/storage/write_output.ts";
 import type { SettingValues } from "../../robots/settings.ts";
 import type { RobotSeries } from "../simulator/series.ts";
 import { type ExperimentRow, type RunBatch, simulatedRowSchema } from "./rows.ts";
@@ -79,6 +82,32 @@ export function batchKeys(
 
 type BatchKeys = Pick<RunBatch, "key" | "keyFor">;
 
+/**
+ * Keeps other experiments from using a journal, until the result is disposed or the process dies.
+ *
+ * @throws UserError if another one has it.
+ */
+export function lockJournal(path: string): Disposable {
+  const name = `.${basename(path)}.lock`;
+  let lock: Disposable | undefined;
+  try {
+    lock = lockDirectory(dirname(path), name);
+  } catch (error) {
+    throw new UserError(`cannot lock ${path}: ${(error as Error).message}`);
+  }
+  if (lock === undefined)
+    throw new UserError(
+      `another experiment is using ${path}; wait for it, or choose another --out`,
+    );
+  return {
+    [Symbol.dispose]() {
+      // The file goes first, so that nobody locks it in between. Windows cannot remove an open file.
+      if (process.platform !== "win32") rmSync(join(dirname(path), name), { force: true });
+      lock[Symbol.dispose]();
+    },
+  };
+}
+
 export class RowJournal {
   /** The release that wrote the journal, unless it is this one. No row may then be added. */
   readonly otherRelease: string | undefined;
@@ -109,14 +138,14 @@ export class RowJournal {
           `${existing} exists; choose another --out, or replace it with --again`,
           2,
         );
-      writeFileSync(path, headerLine(readCodeHash()));
+      writeOutput(path, headerLine(readCodeHash()));
       return;
     }
     const isOwn = header !== BARE_HEADER && header.hearsay === VERSION;
     if (!isOwn) this.otherRelease = header.hearsay;
     this.#codeHashes.push(header.codeHash);
     for (const { text, ...span } of lines) {
-      if (isOwn && !text.endsWith("\n")) appendFileSync(path, "\n");
+      if (isOwn && !text.endsWith("\n")) append(path, "\n");
       // If the line was edited, or cut short by a crash or a full disk, its run is repeated.
       const line = parseLine(journalLine, text) ?? parseLine(journalHeader, text);
       if (line === undefined) continue;
@@ -127,7 +156,7 @@ export class RowJournal {
       }
     }
     const codeHash = readCodeHash();
-    if (isOwn && this.#codeHashes.at(-1) !== codeHash) appendFileSync(path, headerLine(codeHash));
+    if (isOwn && this.#codeHashes.at(-1) !== codeHash) append(path, headerLine(codeHash));
   }
 
   /**
@@ -184,19 +213,22 @@ export class RowJournal {
   add({ key }: RunBatch, seed: number, row: ExperimentRow): void {
     const id = `${key}:${seed}`;
     if (this.#path === undefined) return this.#remember(id, row);
-    const line = Buffer.from(`${JSON.stringify({ id, ...row })}\n`);
-    try {
-      appendFileSync(this.#path, line);
-      const { length } = line;
-      this.#remember(id, row, { offset: statSync(this.#path).size - length, length });
-    } catch (error) {
-      throw new UserError(`cannot write ${this.#path}: ${(error as Error).message}`);
-    }
+    this.#remember(id, row, append(this.#path, `${JSON.stringify({ id, ...row })}\n`));
   }
 
   #remember(id: string, { curve, ...row }: ExperimentRow, span?: LineSpan): void {
     this.#rows.set(id, row);
     if (curve && span) this.#curves.set(id, span);
+  }
+}
+
+function append(path: string, text: string): LineSpan {
+  try {
+    appendFileSync(path, text);
+    const length = Buffer.byteLength(text);
+    return { offset: statSync(path).size - length, length };
+  } catch (error) {
+    throw new UserError(`cannot write ${path}: ${(error as Error).message}`);
   }
 }
 

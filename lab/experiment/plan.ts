@@ -348,7 +348,8 @@ function axesOf(list: List): Axis[] {
   });
 }
 
-function cellOf({ type }: List, value: Value): string | number | boolean {
+function cellOf({ name, type }: List, value: Value): string | number | boolean {
+  if (typeof value === "object") return formatSetting(name, value);
   // pandas would leave rows with an empty cell out of its groups.
   return value ?? (type === "duration" || type === "bandwidth" ? Infinity : "none");
 }

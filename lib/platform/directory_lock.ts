@@ -8,10 +8,12 @@ import { join } from "node:path";
 
 /**
  * Locks `directory` until the result is disposed. Returns `undefined` if it is already locked.
+ *
+ * @param name The empty file that holds the lock.
  */
-export function lockDirectory(directory: string): Disposable | undefined {
+export function lockDirectory(directory: string, name = ".lock"): Disposable | undefined {
   const { DatabaseSync } = process.getBuiltinModule("node:sqlite");
-  const database = new DatabaseSync(join(directory, ".lock"));
+  const database = new DatabaseSync(join(directory, name));
   try {
     database.exec("PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE");
     return database;

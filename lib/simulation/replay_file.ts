@@ -4,14 +4,14 @@
  *
  * @module
  */
-import { mkdir, writeFile } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { z } from "zod";
 import { quote } from "../format.ts";
 import { isObject, parseJson, replaceControls, stringifyJson } from "../json.ts";
 import { tryParsePlan } from "../faults/parse_plan.ts";
 import { PROGRAM_RULE_KINDS, RULE_KINDS, type RuleKind } from "../faults/plan.ts";
-import { UserError } from "../platform/user_error.ts";
+import { writeOutput } from "../storage/write_output.ts";
 import { VERSION } from "../platform/version.ts";
 
 /** File format version. All other versions are rejected. */
@@ -175,10 +175,6 @@ export async function writeReplay(
   text: string,
   description = "replay file",
 ): Promise<void> {
-  try {
-    await mkdir(dirname(path)).catch(() => {});
-    await writeFile(path, text);
-  } catch (error) {
-    throw new UserError(`cannot write the ${description} ${path}: ${(error as Error).message}`);
-  }
+  await mkdir(dirname(path)).catch(() => {});
+  writeOutput(path, text, `the ${description} ${path}`);
 }

@@ -47,10 +47,12 @@ export async function writeAtomically(
     await halfway?.();
     await file.writeFile(bytes.subarray(half));
     await syncFile(file);
-  } finally {
     await file.close();
+    await rename(temporary, path);
+  } catch (error) {
+    await file.close().finally(() => rm(temporary, { force: true }));
+    throw error;
   }
-  await rename(temporary, path);
   await syncAncestors(NODE_FILE_SYSTEM, resolve(path));
 }
 

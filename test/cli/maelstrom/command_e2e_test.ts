@@ -504,7 +504,6 @@ describe("usage", () => {
     [["--nemesis", "partition", "kill", "--bin", "x"], /unexpected argument "kill"/],
     [["--module", "x", "fast"], /"fast": arguments for the nodes go after --/],
     [["--bin", "x", "--seed", "--strict"], /--seed needs a value, got the flag "--strict"/],
-    [["--bin", "x", "--faults", "a", "--faults", "b"], /cannot use --faults more than once/],
     [["--replay", "case.json", "--strict"], /cannot use --strict with --replay/],
     [["--expect", "p50!400", "--bin", "x"], /each entry must be a metric/],
     [["--nodes", "a,c7", "--bin", "x"], /must be unique.*got "c7"/],

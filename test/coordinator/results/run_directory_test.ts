@@ -219,3 +219,16 @@ test("checkOutput() refuses a device, and a file as the parent", REQUIRES_POSIX,
     `${filename} is not a directory`,
   );
 });
+
+test("omits a kind of event that has filled its share, says so once, and keeps the other kinds", async () => {
+  const directory = new RunDirectory(tempDirectory(), RUN);
+  await directory.create();
+  const sent = { kind: "sent", robot: "r".repeat(999_000) } as const;
+  for (let atMs = 1; atMs <= 20; atMs++) directory.log({ ...sent, atMs });
+  directory.log({ kind: "winner", robot: "r1" });
+  await directory.close();
+  expect((await events(directory)).slice(10)).toEqual([
+    { kind: "omitted", omittedKind: "sent", atMs: 11 },
+    { kind: "winner", robot: "r1" },
+  ]);
+});

@@ -100,7 +100,7 @@ test("overwrites an existing file if the content differs", async () => {
   expect(await readFile(path, "utf8")).toBe("secret");
 });
 
-test("an interrupted write leaves only a temporary file, and retrying the write succeeds", async () => {
+test("a failed write leaves no temporary file, and retrying the write succeeds", async () => {
   const directory = tempDirectory();
   const path = join(directory, "secret.txt");
   const crash = new Error("crash");
@@ -111,9 +111,7 @@ test("an interrupted write leaves only a temporary file, and retrying the write 
     throw crash;
   });
   await expect(interrupted).rejects.toBe(crash);
-  expect(await readdir(directory)).toEqual([
-    expect.stringMatching(/^\.secret\.txt\.r1\.\d+\.tmp$/),
-  ]);
+  expect(await readdir(directory)).toEqual([]);
   let calls = 0;
   const halfway = async (): Promise<void> => void (calls += 1);
   await writeAtomically(path, Buffer.from("secret!"), "r1", halfway);
