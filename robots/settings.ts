@@ -456,6 +456,18 @@ type ValueOf<Name extends SettingName> = {
 
 export type NamedSetting = Setting & { readonly name: SettingName };
 
+/** The names that an error gives to the settings and to the planners' options, for one kind of user. */
+export type Spelling = Readonly<Record<SettingName | "seeds" | "coverage" | "swarm", string>>;
+
+/** Builds a spelling from each name and its flag. */
+export function spellingOf(spell: (name: string, flag: string) => string): Spelling {
+  const own = ["seeds", "coverage", "swarm"].map((name) => ({ name, flag: `--${name}` }));
+  const entries = [...listSettings(), ...own].map(({ name, flag }) => [name, spell(name, flag)]);
+  return Object.fromEntries(entries) as Spelling;
+}
+
+export const FLAGS: Spelling = /* @__PURE__ */ spellingOf((_, flag) => flag);
+
 /** Returns a row with its name, and with the default of the given mode. */
 export function settingOf(name: SettingName, mode?: RunMode): NamedSetting {
   const row: Setting = SETTINGS[name];

@@ -14,10 +14,10 @@ import {
 import { pluralize, formatList, quote } from "../../lib/format.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { parseMeshPlan } from "../../lib/faults/mesh_plan.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { parsePlan } from "../../lib/faults/parse_plan.ts";
+import { refuseInvalid, UserError } from "../../lib/platform/user_error.ts";
 import type { ChatNode } from "../../apps/chat/chat_node.ts";
 import { completenessText, gapText, presenceText } from "../../apps/chat/screen.ts";
-import { checkPlan } from "../../coordinator/nemesis/change_faults.ts";
 import { type MessageFaultSettings, readPlan, rulesOf } from "../../coordinator/settings/faults.ts";
 import { faultOptions } from "../shared/setting_options.ts";
 import { REORDER_MS } from "./open.ts";
@@ -74,7 +74,9 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
       const isPlan = words.length === 1 && first !== "none";
       const plan = isPlan
         ? readPlan(first, parseMeshPlan)
-        : checkPlan({ rules: rulesOf(parseFaultFlags(words), REORDER_MS) }, "cannot apply faults");
+        : refuseInvalid("these faults", () =>
+            parsePlan({ rules: rulesOf(parseFaultFlags(words), REORDER_MS) }),
+          );
       shell.node.setFaults(parseMeshPlan(plan));
       return [];
     },

@@ -7,12 +7,9 @@ import { Argument, type Command, Option } from "commander";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { type FaultPlan, NO_FAULTS, type Rule } from "../../lib/faults/plan.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
-import {
-  changeFaults,
-  checkPlan,
-  withoutPartitions,
-} from "../../coordinator/nemesis/change_faults.ts";
+import { parsePlan } from "../../lib/faults/parse_plan.ts";
+import { refuseInvalid, UserError } from "../../lib/platform/user_error.ts";
+import { changeFaults, withoutPartitions } from "../../coordinator/nemesis/change_faults.ts";
 import { type MessageFaultSettings, readPlan, rulesOf } from "../../coordinator/settings/faults.ts";
 import { faultOptions } from "../shared/setting_options.ts";
 import { commandOnRun, type RunFlags, withRun } from "./open_run.ts";
@@ -163,7 +160,7 @@ function partitionRule(args: readonly string[], oneWay: boolean): Rule {
   const groups = args.map((text) => text.split(","));
   const [from = [], to = []] = groups;
   const rule: Rule = oneWay ? { kind: "cut", from, to } : { kind: "partition", groups };
-  checkPlan({ rules: [rule] }, `cannot use the groups ${args.join(" ")}`);
+  refuseInvalid(`the groups ${args.join(" ")}`, () => parsePlan({ rules: [rule] }));
   return rule;
 }
 

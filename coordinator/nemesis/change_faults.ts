@@ -13,9 +13,8 @@ import {
   NO_FAULTS,
   robotsInPlan,
 } from "../../lib/faults/plan.ts";
-import { InvalidValueError } from "../../lib/errors.ts";
 import { parsePlan } from "../../lib/faults/parse_plan.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { refuseInvalid, UserError } from "../../lib/platform/user_error.ts";
 import type { RegisteredHost } from "../host/host_registry.ts";
 import { refuseProcessPauses } from "../host/pause.ts";
 import { sortRobots } from "../host/robot_order.ts";
@@ -48,7 +47,7 @@ export async function changeFaults(
     );
   }
   const changed = withPermanentCrashes(change(current), description.config);
-  const plan = checkPlan(changed, "cannot use this fault plan");
+  const plan = refuseInvalid("this fault plan", () => parsePlan(changed));
   const claimRule = !hasWinner(description.config) && plan.rules.find(isClaimRule);
   if (claimRule)
     throw new UserError(
@@ -83,28 +82,6 @@ function withPermanentCrashes(plan: FaultPlan, config: RunConfig): FaultPlan {
 export function withoutPartitions(plan: FaultPlan): FaultPlan {
   return { ...plan, rules: plan.rules.filter((rule) => !isPartitionRule(rule)) };
 }
-
-/**
- * Validates `content` as a fault plan.
- *
- * @throws UserError (exit code 2) if the plan is invalid. The message starts with `action`.
- */
-export function checkPlan(
-  content: unknown,
-  action: string,
-  parse: PlanParser = parsePlan,
-): FaultPlan {
-  try {
-    return parse(content);
-  } catch (error) {
-    throw error instanceof InvalidValueError
-      ? new UserError(`${action}: ${error.message}`, 2)
-      : error;
-  }
-}
-
-/** A validator of plans, for a command that accepts only some of the rules. */
-export type PlanParser = (content: unknown) => FaultPlan;
 
 /**
  * Checks that all of `robots`, which may include ranges, belong to the run.

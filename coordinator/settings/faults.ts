@@ -5,11 +5,12 @@
  */
 import type { FaultPlan, Rule } from "../../lib/faults/plan.ts";
 import { networkRules } from "../../lib/faults/network_rules.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
-import { checkPlan, type PlanParser } from "../nemesis/change_faults.ts";
+import { refuseInvalid, UserError } from "../../lib/platform/user_error.ts";
+import { parsePlan } from "../../lib/faults/parse_plan.ts";
 import { readText } from "../../lib/platform/read_input.ts";
 import {
   durationBoundsMs,
+  FLAGS,
   settingOf,
   SETTINGS,
   type SettingValues,
@@ -20,6 +21,9 @@ import { replaceControls } from "../../lib/json.ts";
 
 /** The settings that become rules for all messages, such as `loss`. */
 export type MessageFaultSettings = Pick<SettingValues, NamesWith<{ partOf: "message faults" }>>;
+
+/** A validator of plans, for a command that accepts only some of the rules. */
+type PlanParser = (content: unknown) => FaultPlan;
 
 /** The settings that become rules of the plan. */
 type RuleSettings = MessageFaultSettings & Pick<SettingValues, "crash" | "crashAtMs">;
@@ -41,7 +45,11 @@ export function isFaultSetting(name: string): boolean {
  *
  * @throws UserError (exit code 2) if `--duplicate-count` or `--crash-at` lacks its fraction.
  */
-export function rulesOf(settings: RuleSettings, reorderMs = REORDER_DELAY_MS): Rule[] {
+export function rulesOf(
+  settings: RuleSettings,
+  reorderMs = REORDER_DELAY_MS,
+  names = FLAGS,
+): Rule[] {
   const {
     loss = 0,
     duplicate = 0,
@@ -51,10 +59,10 @@ export function rulesOf(settings: RuleSettings, reorderMs = REORDER_DELAY_MS): R
     crashAtMs,
   } = settings;
   if (settings.duplicateCount !== undefined && settings.duplicate === undefined) {
-    throw new UserError("cannot use --duplicate-count without --duplicate <fraction>", 2);
+    throw new UserError(`cannot use ${names.duplicateCount} without ${names.duplicate}`, 2);
   }
   if (crashAtMs !== undefined && crash === undefined)
-    throw new UserError("cannot use --crash-at without --crash <fraction>", 2);
+    throw new UserError(`cannot use ${names.crashAtMs} without ${names.crash}`, 2);
   // `--duplicate-count` includes the original message, so subtract one to get the number of extra
   // copies.
   const rules = networkRules({ loss, duplicate, delayMs }, duplicateCount - 1);
@@ -76,18 +84,6 @@ export function rulesOf(settings: RuleSettings, reorderMs = REORDER_DELAY_MS): R
 }
 
 /**
- * Builds a plan with the rules from the settings, followed by the rules from the plan files.
- *
- * @throws UserError (exit code 2) if the settings or the file are invalid.
- */
-export function plannedFaults(
-  settings: RuleSettings & Pick<SettingValues, "faults"> & { readonly reorderMs?: number },
-  parse?: PlanParser,
-): FaultPlan {
-  return addPlans({ rules: rulesOf(settings, settings.reorderMs) }, settings.faults, parse);
-}
-
-/**
  * Appends the rules of each plan in `faults` to those of `plan`.
  *
  * @throws UserError (exit code 2) if a plan is invalid, or two have different seeds.
@@ -98,12 +94,13 @@ export function addPlans(
   parse?: PlanParser,
 ): FaultPlan {
   return [faults].flat().reduce((sum, path) => {
-    const action = `cannot use the fault plan ${path}`;
+    const subject = `the fault plan ${path}`;
     const added = readPlan(path, parse);
     if ((added.seed ?? sum.seed) !== (sum.seed ?? added.seed))
-      throw new UserError(`${action}: an earlier plan has another seed; remove one of them`, 2);
+      throw new UserError(`cannot use ${subject}: an earlier plan has another seed`, 2);
+    const rules = [...sum.rules, ...added.rules];
     // Together, the rules may exceed the limit on their number.
-    return checkPlan({ ...sum, ...added, rules: [...sum.rules, ...added.rules] }, action);
+    return refuseInvalid(subject, () => parsePlan({ ...sum, ...added, rules }));
   }, plan);
 }
 
@@ -114,7 +111,7 @@ export function addPlans(
  *   use the string form.
  * @throws UserError (exit code 2) if the plan is unreadable or invalid.
  */
-export function readPlan(path: string, parse?: PlanParser): FaultPlan {
+export function readPlan(path: string, parse: PlanParser = parsePlan): FaultPlan {
   const isPlan = path.startsWith("{");
   const text = isPlan ? path : readText(path, "fault plan");
   let content: unknown;
@@ -124,5 +121,5 @@ export function readPlan(path: string, parse?: PlanParser): FaultPlan {
     const reason = `invalid JSON: ${(error as SyntaxError).message}`;
     throw new UserError(`cannot use the fault plan ${path}: ${reason}`, 2);
   }
-  return checkPlan(content, `cannot use the fault plan ${path}`, parse);
+  return refuseInvalid(`the fault plan ${path}`, () => parse(content));
 }

@@ -5,6 +5,7 @@
  */
 import { availableParallelism } from "node:os";
 import { checkOutput } from "../../coordinator/results/run_directory.ts";
+import { isFaultSetting } from "../../coordinator/settings/faults.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { formatThousands, pluralize } from "../../lib/format.ts";
@@ -17,7 +18,7 @@ import type { ShrunkScenario } from "../../lib/simulation/shrink.ts";
 import { cutShortRemark } from "../../lib/simulation/shrinking.ts";
 import type { Tally } from "../../lib/simulation/tally.ts";
 import { hasSpread, hasWinner } from "../../robots/protocols/choice.ts";
-import { settingArguments, type SettingName, settingOf } from "../../robots/settings.ts";
+import { settingArguments } from "../../robots/settings.ts";
 import { shellCommand } from "../../ui/terminal/printable.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
 import { type CheckedSweep, checkSeeds, saveFailure } from "../sweep/check.ts";
@@ -26,6 +27,7 @@ import { describeSize, robotTarget, violationText } from "../sweep/robot_target.
 import {
   type LabOptions,
   type LabSettings,
+  OPTION_NAMES,
   seedsOf,
   splitOptions,
   toOptionError,
@@ -130,23 +132,22 @@ export async function checkProtocol(options: ProtocolCheckOptions): Promise<Prot
     given,
     ([name, value]) => [name, toSettingValue(name, value)] as const,
   );
-  const { swarm = !settings.some(([name]) => isFault(name)) } = options;
+  const { swarm = !settings.some(([name]) => isFaultSetting(name)) } = options;
   if (swarm && options.swarm === undefined && options.timeoutMs !== undefined)
     throw new InvalidValueError(
       "cannot use timeoutMs with the default random faults: limit virtual time with deadlineMs, or real time with signal",
     );
   options.signal?.throwIfAborted();
   try {
-    const plan = planSimulation(Object.fromEntries(settings), { swarm, isSearch: true });
+    const plan = planSimulation(Object.fromEntries(settings), {
+      swarm,
+      isSearch: true,
+      names: OPTION_NAMES,
+    });
     return await checkPlannedRuns(plan, { ...options, swarm });
   } catch (error) {
     throw toOptionError(error);
   }
-}
-
-function isFault(name: SettingName): boolean {
-  const { partOf } = settingOf(name);
-  return partOf === "faults" || partOf === "message faults";
 }
 
 async function checkPlannedRuns(

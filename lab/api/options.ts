@@ -18,6 +18,8 @@ import {
   type SettingName,
   settingOf,
   type SettingValues,
+  type Spelling,
+  spellingOf,
 } from "../../robots/settings.ts";
 import { JOBS_MAX } from "../sweep/sweep.ts";
 
@@ -78,6 +80,9 @@ const VALUE_TYPES: Record<NamedSetting["type"], string> = {
   latency: "string",
   "name|file": "string",
 };
+
+/** The names of the settings in the errors of `hearsay/lab`. */
+export const OPTION_NAMES: Spelling = spellingOf((name) => name);
 
 /** Maps each flag that a message may mention to its option. */
 const OPTIONS_BY_FLAG = new Map<string, string>([
@@ -154,24 +159,16 @@ export function seedsOf(options: LabOptions, defaultCount: number): SeedRange {
 
 /** Converts a command's usage error to an `InvalidValueError`, and returns any other error. */
 export function toOptionError(error: unknown): unknown {
-  return error instanceof UserError ? new InvalidValueError(withOptionNames(error.message)) : error;
+  return error instanceof UserError ? new InvalidValueError(error.message) : error;
 }
 
 /** Replaces the flags in a message with the names of the options, except in a suggested command. */
 export function withOptionNames(message: string): string {
   const [text = "", ...commands] = message.split(/(?=\bhearsay (?:-- )?sim )/);
-  const renamed = text
-    // An experiment starts with the levels of the combination, as in "with kill-every 1s: ".
-    .replace(/^with .*?: /, (levels) =>
-      levels.replaceAll(
-        /(?<=^with |, )[a-z-]+/g,
-        (factor) => OPTIONS_BY_FLAG.get(`--${factor}`) ?? factor,
-      ),
-    )
-    .replaceAll(
-      /(?<=^|[ (])(--[a-z-]+)(?: <\w+>)?/g,
-      (match, flag: string) => OPTIONS_BY_FLAG.get(flag) ?? match,
-    );
+  const renamed = text.replaceAll(
+    /(?<=^|[ (])(--[a-z-]+)(?: <\w+>)?/g,
+    (match, flag: string) => OPTIONS_BY_FLAG.get(flag) ?? match,
+  );
   return renamed + commands.join("");
 }
 

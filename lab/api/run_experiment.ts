@@ -17,6 +17,7 @@ import { subjectOf } from "../experiment/summarize.ts";
 import {
   type LabOptions,
   type LabSettings,
+  OPTION_NAMES,
   seedsOf,
   splitOptions,
   toOptionError,
@@ -89,6 +90,7 @@ export async function runExperiment(options: RunExperimentOptions): Promise<Expe
     const { combinations, batches } = planExperiment(Object.fromEntries(lists), {
       seeds: seedsOf(options, SEEDS_DEFAULT),
       coverage: options.coverage,
+      names: OPTION_NAMES,
     });
     const journal = new RowJournal();
     const check = combinations.some(isObserved)

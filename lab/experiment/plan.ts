@@ -5,11 +5,11 @@
  * @module
  */
 import { isFaultSetting } from "../../coordinator/settings/faults.ts";
-import { refuseInvalid, resolveSettings } from "../../coordinator/settings/resolve.ts";
+import { resolveSettings } from "../../coordinator/settings/resolve.ts";
 import { formatThousands, parseDuration } from "../../lib/format.ts";
 import { splitParameters, withoutParameters } from "../../lib/gossip/parameters.ts";
 import { TOPOLOGY_NAMES } from "../../lib/gossip/topology.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { refuseInvalid, UserError } from "../../lib/platform/user_error.ts";
 import {
   countSeeds,
   type SeedRange,
@@ -20,6 +20,7 @@ import { hasWinner, hasWords } from "../../robots/protocols/choice.ts";
 import { redactRedisUrl } from "../../redis/url.ts";
 import {
   checkSettings,
+  FLAGS,
   formatSetting,
   type NamedSetting,
   pickSettings,
@@ -29,6 +30,7 @@ import {
   settingOf,
   SETTINGS,
   type SettingValues,
+  type Spelling,
 } from "../../robots/settings.ts";
 import { shellCommand } from "../../ui/terminal/printable.ts";
 import { type Factor, TOTAL_NAMES } from "../charts/summary.ts";
@@ -56,6 +58,8 @@ export interface ExperimentOptions {
   readonly real?: RealPlacement | undefined;
   /** Memory available to a simulation, in bytes. @default most of this machine's */
   readonly memoryBytes?: number | undefined;
+  /** The names of the settings in an error, and of the factors. @default their flags */
+  readonly names?: Spelling | undefined;
 }
 
 export interface ExperimentPlan {
@@ -76,13 +80,14 @@ const COMBINATIONS_MAX = 1000;
 
 /** @throws UserError (exit code 2) if a list is invalid, or any combination cannot be simulated. */
 export function planExperiment(given: SettingLists, options: ExperimentOptions): ExperimentPlan {
+  const { names = FLAGS } = options;
   const lists = Object.entries(given).map(([name, values]) => checkList(name, values, options));
   checkOptions(lists, options);
-  const axes = lists.flatMap(axesOf);
+  const axes = lists.flatMap((list) => axesOf(list, names));
   // A parameter may have the name of an option, a measurement or another parameter.
-  const names = Map.groupBy(axes, ({ name }) => name);
+  const byName = Map.groupBy(axes, ({ name }) => name);
   for (const axis of axes)
-    if (names.get(axis.name)!.length > 1 || TOTAL_NAMES.includes(axis.name))
+    if (byName.get(axis.name)!.length > 1 || TOTAL_NAMES.includes(axis.name))
       axis.name = axis.column;
   const robots = sizeOfEdgeLists(given);
   // A single word has one copy by default, so the copies would otherwise vary with the words.
@@ -94,7 +99,7 @@ export function planExperiment(given: SettingLists, options: ExperimentOptions):
   const comparesFaults = choices.some(hasFaults);
   const levelsOf = (settings: SettingValues): Combination["levels"] =>
     Object.fromEntries(axes.map((axis) => [axis.name, axis.levelOf(settings)]));
-  const isObserved = areObserved(choices, levelsOf);
+  const isObserved = areObserved(choices, levelsOf, names);
   const combinations = choices.map((settings): Combination => {
     const levels = levelsOf(settings);
     const simulation = checkCombination(levels, () =>
@@ -117,8 +122,8 @@ export function planExperiment(given: SettingLists, options: ExperimentOptions):
     };
     return { levels, cells, settings, simulation };
   });
-  checkSameWords(combinations);
-  if (options.coverage !== undefined) checkCoverageApplies(combinations[0]!);
+  checkSameWords(combinations, names);
+  if (options.coverage !== undefined) checkCoverageApplies(combinations[0]!, names);
   const factors = axes.map(({ name, levels, numbers }) => ({
     name,
     levels,
@@ -149,19 +154,20 @@ interface Axis extends Required<Factor> {
 function checkList(
   key: string,
   values: readonly Value[],
-  { real, coverage = 1 }: ExperimentOptions,
+  { real, coverage = 1, names = FLAGS }: ExperimentOptions,
 ): List {
   if (!Array.isArray(values) || values.length === 0)
     throw new UserError(`${key} needs a list with at least one value`, 2);
   for (const value of values) checkSettings({ [key]: value });
   const setting = settingOf(key as SettingName);
-  const { name, flag, only } = setting;
+  const { name, only } = setting;
+  const flag = names[name];
   const texts = values.map((value) => formatSetting(name, value));
   const repeated = texts.find((text, i) => texts.indexOf(text) < i);
   const problem = [
     name === "secret" &&
       values.length > 1 &&
-      `${flag} takes one value; to compare sizes, use --words`,
+      `${flag} takes one value; to compare sizes, use ${names.words}`,
     name === "seed" && "an experiment takes a range of seeds instead of a list",
     texts.includes("") && `${flag} has an empty value`,
     values.includes(undefined) && !setting.acceptsNone && `${flag} has a missing value`,
@@ -170,7 +176,9 @@ function checkList(
     only === "simulated" &&
       real &&
       `cannot use ${flag} with --real: only the simulator has this option`,
-    name === "waitForAll" && coverage < 1 && `cannot use ${flag} with --coverage ${coverage}`,
+    name === "waitForAll" &&
+      coverage < 1 &&
+      `cannot use ${flag} with ${names.coverage} ${coverage}`,
   ].find(Boolean);
   if (problem) throw new UserError(problem, 2);
   return { ...setting, values };
@@ -178,7 +186,7 @@ function checkList(
 
 function checkOptions(
   lists: readonly List[],
-  { seeds, coverage = 1, real }: ExperimentOptions,
+  { seeds, coverage = 1, real, names = FLAGS }: ExperimentOptions,
 ): void {
   const combinations = lists.reduce((total, { values }) => total * values.length, 1);
   const count = countSeeds(seeds);
@@ -188,7 +196,7 @@ function checkOptions(
     combinations > COMBINATIONS_MAX &&
       `an experiment can have at most ${formatThousands(COMBINATIONS_MAX)} combinations, got ${formatThousands(combinations)}`,
     count * combinations > RUNS_MAX &&
-      `an experiment can have at most ${formatThousands(RUNS_MAX)} runs, got ${formatThousands(count * combinations)}; reduce --seeds`,
+      `an experiment can have at most ${formatThousands(RUNS_MAX)} runs, got ${formatThousands(count * combinations)}; reduce ${names.seeds}`,
     (real?.realSeeds ?? 0) > count &&
       `--real-seeds must not exceed --seeds, got ${real?.realSeeds} and ${count}`,
   ].find(Boolean);
@@ -196,13 +204,13 @@ function checkOptions(
 }
 
 /** @throws UserError (exit code 2) if the runs do not end at a target coverage. */
-function checkCoverageApplies({ simulation }: Combination): void {
+function checkCoverageApplies({ simulation }: Combination, names: Spelling): void {
   const { base } = simulation.series;
   if (hasWinner(base)) return;
   const conflict = base.stream
-    ? "--publish-every: --cool-down sets the end of the run"
+    ? `${names.publishEveryMs}: ${names.coolDownMs} sets the end of the run`
     : `the protocol ${base.protocol.name}: its observer decides when a run ends`;
-  throw new UserError(`cannot use --coverage with ${conflict}`, 2);
+  throw new UserError(`cannot use ${names.coverage} with ${conflict}`, 2);
 }
 
 /** Returns the size for generated graphs that are compared with an edge list, if there are any. */
@@ -225,13 +233,14 @@ function sizeOfEdgeLists({ robots, topology: topologies = [] }: SettingLists): n
 function areObserved(
   choices: readonly SettingValues[],
   levelsOf: (settings: SettingValues) => Combination["levels"],
+  names: Spelling,
 ): boolean {
   const runs = Array.from(
     Map.groupBy(choices, ({ protocol }) => protocol),
     ([protocol, [first]]) =>
       checkCombination(levelsOf(first!), () => {
         const { publishEveryMs } = first!;
-        return resolveSettings({ protocol, publishEveryMs }, "simulated");
+        return resolveSettings({ protocol, publishEveryMs }, "simulated", { names });
       }),
   );
   const observed = runs.find(({ protocol }) => protocol.isObserved)?.protocol;
@@ -244,12 +253,12 @@ function areObserved(
 }
 
 /** @throws UserError (exit code 2) if only some of the runs have words. */
-function checkSameWords(combinations: readonly Combination[]): void {
+function checkSameWords(combinations: readonly Combination[], names: Spelling): void {
   const runs = combinations.map(({ simulation }) => simulation.series.base);
   const withWords = runs.find(hasWords)?.protocol;
   const without = runs.find((run) => !hasWords(run))?.protocol;
   if (withWords === undefined || without === undefined) return;
-  const remedy = without.sha256 === undefined ? "use two experiments" : "add --words 1";
+  const remedy = without.sha256 === undefined ? "use two experiments" : `add ${names.words} 1`;
   throw new UserError(
     `cannot compare ${withWords.name}, whose words are measured, with ${without.name}, whose words are not; ${remedy}`,
     2,
@@ -259,14 +268,14 @@ function checkSameWords(combinations: readonly Combination[]): void {
 /** @param comparesFaults Whether any combination of the experiment has faults. */
 function simulatedSettings(
   given: SettingValues,
-  { real, memoryBytes }: ExperimentOptions,
+  { real, memoryBytes, names = FLAGS }: ExperimentOptions,
   { comparesFaults, isObserved }: { comparesFaults: boolean; isObserved: boolean },
 ): SettingValues {
   const settings = { ...pickSettings(given, "simulated") };
   const hasFixedLength = isObserved || settings.publishEveryMs !== undefined;
   if (hasFixedLength && settings.deadlineMs !== undefined)
     throw new UserError(
-      "cannot use --deadline with a stream or an observer: an experiment only measures them, so check convergence with sim",
+      `cannot use ${names.deadlineMs} with a stream or an observer: an experiment only measures them, so check convergence with sim`,
       2,
     );
   // The simulator refuses groups where they have no effect, but real robots may still need them.
@@ -279,7 +288,7 @@ function simulatedSettings(
     settings.faultMs = undefined;
     if (settings.deadlineMs === undefined && !hasFixedLength)
       settings.timeoutMs ??= defaultTimeoutMs(
-        planSimulation(settings, { memoryBytes }).series.base,
+        planSimulation(settings, { memoryBytes, names }).series.base,
       );
   }
   return settings;
@@ -324,8 +333,8 @@ function batchesOf(combinations: readonly Combination[], options: ExperimentOpti
 }
 
 /** Returns the factors of a list. If only parameters differ, each of those is a factor. */
-function axesOf(list: List): Axis[] {
-  const { name, flag, type, values } = list;
+function axesOf(list: List, names: Spelling): Axis[] {
+  const { name, type, values } = list;
   if (values.length === 1) return [];
   const texts = values.map((value) => formatSetting(name, value));
   const textOf = (settings: SettingValues): string => formatSetting(name, settings[name]);
@@ -334,9 +343,8 @@ function axesOf(list: List): Axis[] {
     const numbers = values.map((value) =>
       type === "latency" ? (parseDuration(String(value)) ?? NaN) : Number(value),
     );
-    return [
-      { name: flag.slice(2), column: settingColumn(list), levels: texts, numbers, levelOf: textOf },
-    ];
+    const factor = names[name].replace(/^--/, "");
+    return [{ name: factor, column: settingColumn(list), levels: texts, numbers, levelOf: textOf }];
   }
   const parametersOf = (text: string): Record<string, string> =>
     refuseInvalid(`the ${name} ${text}`, () => splitParameters(text).given);

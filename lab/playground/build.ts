@@ -7,9 +7,14 @@ import { join } from "node:path";
 import { bundleScript } from "../../ui/web/page_script.ts";
 import { playgroundPage } from "./page.ts";
 
-/** Browser replacements for Node modules. The simulator only needs the checksum from node:zlib. */
+const BROWSER_FILES = join(import.meta.dirname, "browser_files.ts");
+
+/** Browser replacements for modules that need Node. The simulator only needs the checksum from node:zlib. */
 const NODE_SHIMS = {
   "node:zlib": join(import.meta.dirname, "browser_zlib.ts"),
+  "node:os": BROWSER_FILES,
+  "./files.ts": BROWSER_FILES,
+  "../../lib/platform/read_input.ts": BROWSER_FILES,
 };
 
 /** Returns the playground as one self-contained HTML page. */

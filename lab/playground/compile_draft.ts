@@ -52,7 +52,8 @@ export function compileDraft(name: string, text: string): ProtocolModule {
     // Any hash marks the protocol as a file. Only hosts and replay files compare its value.
     return { name, sha256: "draft", codes: [code], evaluate: () => run([]) };
   } catch (error) {
-    throw new InvalidValueError(describeLoadError(error, name));
+    const cause = describeLoadError(error, name);
+    throw new InvalidValueError(cause.text, { cause });
   }
 }
 

@@ -172,10 +172,9 @@ export class ProtocolEditor {
     return this.#submitted;
   }
 
-  /** Marks the line to which an error message refers, if any, and moves the cursor there. */
-  pointAt(message: string): void {
+  /** Marks the line of an error, if any, and moves the cursor there. */
+  pointAt(line = 0): void {
     if (this.#protocol === undefined || this.#isStale) return;
-    const line = Number.parseInt(message.split(`(${this.#fileName}:`).at(-1)!);
     const { doc } = this.#view.state;
     if (!(line >= 1 && line <= doc.lines)) return;
     const { from, to } = doc.line(line);

@@ -130,6 +130,12 @@ type Numbers = keyof typeof LIMITS;
 /** Duration of a gossip round, in seconds. */
 export const ROUND_S: number = DEFAULT_SCENARIO.gossipMs / 1000;
 
+/**
+ * Time window for a manually triggered crash. The crash time is random within the window, so the
+ * window is kept short to make the crash immediate.
+ */
+export const CRASH_WINDOW_MS = 1;
+
 const FAULTS_MAX = 50;
 const TIME_MS_MAX = 600_000;
 const SEED_CHARS_MAX = 40;

@@ -5,8 +5,13 @@
  * @module
  */
 import { InvalidValueError } from "../../lib/errors.ts";
-import { hasWinner, type ProtocolModule } from "../../robots/protocols/choice.ts";
-import { formatThousands } from "../../lib/format.ts";
+import {
+  hasWinner,
+  type LocatedProblem,
+  type ProtocolModule,
+} from "../../robots/protocols/choice.ts";
+import { capitalize, formatThousands } from "../../lib/format.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { ProtocolError } from "../../robots/protocols/runner.ts";
 import { knownWordsOf } from "../../ui/web/client/word_spread.ts";
 import type { KnownWordsRecord } from "../../ui/web/client/panel_data.ts";
@@ -19,7 +24,6 @@ import { simulate } from "../simulator/simulate.ts";
 import type { RunBlock, RunMetadata } from "../../ui/web/client/run.ts";
 import { describeOverlap } from "../../results/overlap.ts";
 import { compileDraft } from "./compile_draft.ts";
-import { withoutFlagAdvice } from "./flag_advice.ts";
 import { planOf, type PlaygroundPlan, protocolOf } from "./plan.ts";
 import { fileNameOf, type Settings, variantsOf } from "./settings.ts";
 
@@ -61,7 +65,7 @@ export interface SimulatedRun {
 /** The runs or their problem. `plans` is empty if the protocol or the settings are unusable. */
 export type PlaygroundResult = { readonly plans: readonly PlaygroundPlan[] } & (
   | { readonly kind: "runs"; readonly runs: readonly SimulatedRun[] }
-  | { readonly kind: "problem"; readonly text: string }
+  | ({ readonly kind: "problem" } & LocatedProblem)
 );
 
 const postResult = self.postMessage.bind(self);
@@ -79,18 +83,22 @@ function recordRuns({ settings, draft }: PlaygroundRequest): PlaygroundResult {
   try {
     const module =
       draft === undefined ? undefined : compileDraft(fileNameOf(settings.protocol), draft);
-    const variants = variantsOf(settings);
-    const protocols = variants.map((variant) => protocolOf(variant, module));
-    operation = "use these settings";
-    plans = variants.map((variant, i) => planOf(variant, protocols[i]));
+    plans = variantsOf(settings).map((variant) => planOf(variant, protocolOf(variant, module)));
     operation = "finish this run";
     const hiddenKinds = settings.lesson > 0 ? KINDS_OUTSIDE_LESSON : [];
     const runs = plans.map(({ scenario }) => recordRun(scenario, module, hiddenKinds));
     return { kind: "runs", plans, runs };
   } catch (error) {
+    if (error instanceof UserError)
+      return { kind: "problem", plans, text: `${capitalize(error.message)}.` };
     if (!(error instanceof InvalidValueError || error instanceof ProtocolError)) throw error;
-    const text = `Cannot ${operation}: ${withoutFlagAdvice(error.message)}.`;
-    return { kind: "problem", plans, text };
+    const text = `Cannot ${operation}: ${error instanceof ProtocolError ? error.fact : error.message}.`;
+    return {
+      kind: "problem",
+      plans,
+      text,
+      line: (error.cause as LocatedProblem | undefined)?.line,
+    };
   }
 }
 

@@ -219,7 +219,7 @@ export function checkDeclaredSize(sizeBytes: number, mbitPerSec: number | undefi
     );
   if (transmissionMs(sizeBytes, mbitPerSec) > TRANSMISSION_MINUTES_MAX * 60_000)
     throw new Error(
-      `a message with sizeBytes ${formatThousands(sizeBytes)} takes over ${TRANSMISSION_MINUTES_MAX} minutes to transmit at ${bandwidthArgument(mbitPerSec!)}; declare a smaller size, or raise --bandwidth`,
+      `a message with sizeBytes ${formatThousands(sizeBytes)} takes over ${TRANSMISSION_MINUTES_MAX} minutes to transmit at ${bandwidthArgument(mbitPerSec!)}; declare a smaller size, or raise the bandwidth`,
     );
 }
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { InvalidValueError } from "../errors.ts";
 
 /** Process exit code: 1 for a failure, 2 for unusable arguments or input. */
 export type UserExitCode = 1 | 2;
@@ -19,6 +20,16 @@ export class UserError extends Error {
   constructor(message: string, exitCode: UserExitCode = 1) {
     super(message);
     this.exitCode = exitCode;
+  }
+}
+
+/** Runs `read`, and turns an `InvalidValueError` into a usage error about `subject`. */
+export function refuseInvalid<T>(subject: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof InvalidValueError)) throw error;
+    throw new UserError(`cannot use ${subject}: ${error.message}`, 2);
   }
 }
 

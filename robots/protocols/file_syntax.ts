@@ -18,6 +18,7 @@ import {
   parse,
   type Program,
 } from "acorn";
+import { type LocatedProblem, problemAt } from "./choice.ts";
 import { formatList, quote } from "../../lib/format.ts";
 import { isObject } from "../../lib/json.ts";
 import * as entryPoint from "./mod.ts";
@@ -95,13 +96,13 @@ export function translateFile(input: TranslationInput): {
 }
 
 /** Describes an error from stripping types or from {@linkcode translateFile}, with its line. */
-export function describeLoadError(error: unknown, path: string): string {
-  if (error instanceof ProtocolLoadError) return error.message;
+export function describeLoadError(error: unknown, path: string): LocatedProblem {
+  if (error instanceof ProtocolLoadError) return { text: error.message };
   const { message, stack = "", loc } = error as LocatedError;
   // In Node.js, the stack of a TypeScript syntax error starts with the line number.
   const line = loc?.line ?? /^:(\d+)\n/.exec(stack)?.[1];
   const problem = message.split("\n", 1)[0]!.replace(/\.? \(\d+:\d+\)$/, "");
-  return line === undefined ? problem : `${problem} (${path}:${line})`;
+  return line === undefined ? { text: problem } : problemAt(problem, path, Number(line));
 }
 
 class Translation {

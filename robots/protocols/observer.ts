@@ -160,8 +160,8 @@ export class ObserverRunner {
       this.#curve.push({ ...row, values: this.#checkValues(numbers, isFinal) });
       this.#ending = ending;
     } catch (error) {
-      const reason = describeProtocolException(error, module);
-      throw new ProtocolError(describeObserverFailure(run.protocol, round, reason));
+      const cause = describeProtocolException(error, module);
+      throw new ProtocolError(describeObserverFailure(run.protocol, round, cause.text), { cause });
     }
     this.#nextRound = this.#ending ? undefined : nextObservedRound(run, round);
     return this.#curve.at(-1)!;

@@ -39,7 +39,10 @@ export function readProtocolFile(path: string): ProtocolSource {
   try {
     return new ProtocolReader(path).read();
   } catch (error) {
-    throw new UserError(`cannot load the protocol ${path}: ${describeLoadError(error, path)}`, 2);
+    throw new UserError(
+      `cannot load the protocol ${path}: ${describeLoadError(error, path).text}`,
+      2,
+    );
   }
 }
 
@@ -122,7 +125,7 @@ class ProtocolReader {
       const { code, exports } = this.#translate(text, file, path);
       return { index: this.#imports.push({ path, code }) - 1, exports };
     } catch (error) {
-      throw new ProtocolLoadError(describeLoadError(error, name));
+      throw new ProtocolLoadError(describeLoadError(error, name).text);
     }
   }
 }

@@ -214,7 +214,7 @@ test.for<[size: string, problem: string]>([
   ]),
   [
     "1e9",
-    "takes over 30 minutes to transmit at 1Mbit; declare a smaller size, or raise --bandwidth",
+    "takes over 30 minutes to transmit at 1Mbit; declare a smaller size, or raise the bandwidth",
   ],
 ])("the declared size %s gets one error with the file and line", async ([size, problem]) => {
   const file = editedBlock("[word], sizeBytes", `[word], sizeBytes: ${size}`);

@@ -338,6 +338,9 @@ const COMMON_REFUSALS: Refusal[] = [
   [{ faults: { rules: [{ kind: "loss", rate: NaN }] } }, "VALUE", "rules[0].rate"],
   [{ words: 3, secret: "a b" }, "VALUE", "words cannot be used with secret"],
   [{ warmUpMs: 5 }, "VALUE", "cannot use warmUpMs without publishEveryMs"],
+  [{ protocol: "missing --loss.ts" }, "VALUE", "the protocol missing --loss.ts: no such file"],
+  [{ protocol: "flood", fanout: 2 }, "VALUE", "the protocol flood with fanout 2"],
+  [{ robots: 3, copies: 4 }, "VALUE", "copies must not exceed"],
 ];
 
 const EXPERIMENT_REFUSALS: Refusal[] = [

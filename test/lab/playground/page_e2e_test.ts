@@ -167,7 +167,7 @@ describe("playground", () => {
     await eventually(async () => (await shown()) === "k,fanout,degree");
     await page.fill("#degree", "3");
     expect(await page.textContent("#problem:not(:empty)")).toBe(
-      "Cannot use these settings: in the topology random-regular, an odd degree needs an even number of robots, got 5.",
+      "Cannot use the topology random-regular:degree=3: an odd degree needs an even number of robots, got 5.",
     );
     expect(await page.isVisible("#rings")).toBe(false);
     await page.evaluate('location.hash = "protocol=flood&topology=line&cut=0-"');
@@ -396,7 +396,7 @@ describe("playground", () => {
     expect(errors).toEqual([]);
   });
 
-  it("removes the advice about flags from notes, warnings and errors", async () => {
+  it("names no flags in notes, warnings and errors", async () => {
     const { page } = await open("protocol=cyclon");
     for (const [settings, text] of [
       ["protocol=cyclon", /so nothing is sampled$/m],

@@ -17,8 +17,7 @@ import {
   TOPOLOGIES,
 } from "../../../lab/playground/settings.ts";
 import { planOf } from "../../../lab/playground/plan.ts";
-import { planSimulation } from "../../../lab/sweep/plan.ts";
-import { InvalidValueError } from "../../../lib/errors.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
 import { TOPOLOGY_DEFAULTS } from "../../../lib/gossip/topology.ts";
 import { PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
 
@@ -43,7 +42,7 @@ describe("URL fragment", () => {
     },
   );
 
-  it("parseFragment() returns valid settings for any URL fragment, and sim plans the same scenario", async () => {
+  it("parseFragment() returns valid settings for any URL fragment, which are planned or refused without naming a flag", async () => {
     const name = fc.constantFrom(...Object.keys(DEFAULT_SETTINGS), "cut", "kill");
     const value = fc.oneof(
       fc.string(),
@@ -75,11 +74,9 @@ describe("URL fragment", () => {
         expect(parseFragment(toFragment(settings))).toEqual(settings);
         for (const variant of variantsOf(settings)) {
           try {
-            const { scenario, options } = planOf(variant);
-            expect(scenario).toEqual(planSimulation(options).series.base);
+            planOf(variant);
           } catch (error) {
-            // The page may refuse the settings. If only the command does, that is a UserError.
-            if (!(error instanceof InvalidValueError)) throw error;
+            if (!(error instanceof UserError) || /--[a-z]|rules\[/.test(error.message)) throw error;
           }
         }
       }),

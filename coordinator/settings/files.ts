@@ -1,0 +1,83 @@
+/**
+ * Reads the files that settings name. The playground replaces this module, so the rest of planning
+ * must not use Node's modules.
+ *
+ * @module
+ */
+import { existsSync, statSync } from "node:fs";
+import { gunzipSync } from "node:zlib";
+import { InvalidValueError } from "../../lib/errors.ts";
+import { formatThousands } from "../../lib/format.ts";
+import { parseEdgeList } from "../../lib/gossip/edge_list.ts";
+import { type Latency, parseLatencyMatrix } from "../../lib/gossip/network.ts";
+import type { ParameterValues } from "../../lib/gossip/parameters.ts";
+import { TOPOLOGY_NAMES } from "../../lib/gossip/topology.ts";
+import { decodeText, GZIP_FIRST_BYTE, readInput, readText } from "../../lib/platform/read_input.ts";
+import { PROTOCOL_NAMES } from "../../robots/protocols/choice.ts";
+import { loadProtocol } from "../../robots/protocols/compile.ts";
+import { readProtocolFile } from "../../robots/protocols/read_file.ts";
+import type { SettingValues } from "../../robots/settings.ts";
+import { defaultChunkBytes } from "../lifecycle/shares.ts";
+import { DEFAULT_SECRET, type RunOptions } from "../options.ts";
+
+/** Room for about ten million edges. Parsing them takes several times as much memory. */
+const EDGE_LIST_BYTES_MAX = 128 * 1024 * 1024;
+
+/** Ample for the largest matrix with padding and comments. */
+const MATRIX_BYTES_MAX = 1024 * 1024;
+
+/** Loads a protocol. A built-in name wins over a file of the same name. */
+export function readProtocol(
+  name: string,
+  given: ParameterValues,
+): Pick<RunOptions, "protocol" | "protocolSource"> {
+  const source = PROTOCOL_NAMES.includes(name)
+    ? undefined
+    : readProtocolFile(existing(name, PROTOCOL_NAMES));
+  return { protocol: loadProtocol(name, given, source), protocolSource: source };
+}
+
+/** Reads the secret, and chooses the size of its chunks unless it is split into words. */
+export function readSecret(given: SettingValues): Pick<RunOptions, "secret" | "chunkBytes"> {
+  const { secret: text = DEFAULT_SECRET, secretFile, chunkBytes } = given;
+  const secret = secretFile === undefined ? Buffer.from(text) : readInput(secretFile, "secret");
+  return { secret, chunkBytes: chunkBytes ?? defaultChunkBytes(secret) };
+}
+
+export function readLatencyMatrix(path: string): Latency {
+  if (!existsSync(path)) {
+    throw new InvalidValueError(
+      process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined && /\.csv$|\//i.test(path)
+        ? "the container has no such file; Compose mounts the file in HEARSAY_LATENCY_FILE"
+        : "no such file, and not a value such as 50ms or a range such as 20ms..80ms",
+    );
+  }
+  if (statSync(path).size > MATRIX_BYTES_MAX)
+    throw new InvalidValueError(`it is larger than ${formatThousands(MATRIX_BYTES_MAX)} bytes`);
+  return parseLatencyMatrix(readText(path, "latency matrix"), path);
+}
+
+/** Reads an edge list, which may be compressed, as SNAP's downloads are. */
+export function readEdgeList(path: string): ReturnType<typeof parseEdgeList> {
+  let bytes = readInput(existing(path, TOPOLOGY_NAMES), "edge list");
+  try {
+    if (bytes[0] === GZIP_FIRST_BYTE)
+      bytes = gunzipSync(bytes, { maxOutputLength: EDGE_LIST_BYTES_MAX });
+  } catch (error) {
+    throw new InvalidValueError(`decompression failed: ${(error as Error).message}`);
+  }
+  if (bytes.length <= EDGE_LIST_BYTES_MAX) return parseEdgeList(decodeText(bytes));
+  throw new InvalidValueError(`it is larger than ${formatThousands(EDGE_LIST_BYTES_MAX)} bytes`);
+}
+
+/** Returns a name that is not built in. @throws InvalidValueError unless it is a file. */
+function existing(name: string, builtIn: readonly string[]): string {
+  if (existsSync(name)) return name;
+  if (process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined && /[./]/.test(name)) {
+    throw new InvalidValueError(
+      "the container has no such file; Compose mounts HEARSAY_PROTOCOL_FILE, HEARSAY_PROTOCOL_DIR and HEARSAY_TOPOLOGY_FILE",
+    );
+  }
+  const hint = /[:,=]/.test(name.slice("C:".length)) ? "; write each parameter as :name=value" : "";
+  throw new InvalidValueError(`no such file, and not one of ${builtIn.join(", ")}${hint}`);
+}
