@@ -5,7 +5,9 @@
  * @module
  */
 import { drawCrashTimes } from "../../lib/faults/permanent_crashes.ts";
-import { allFaultsDueMs } from "../../lib/faults/plan_duration.ts";
+import { allFaultsDueMs, planDuration } from "../../lib/faults/plan_duration.ts";
+import { familyOf } from "../../lib/faults/plan.ts";
+import { latencyRangeOf } from "../../lib/gossip/network.ts";
 import { observedAtMs } from "../../robots/protocols/choice.ts";
 import { callWithTimeout, compileProtocol } from "../../robots/protocols/compile.ts";
 import {
@@ -25,12 +27,26 @@ import type { AssembledRound } from "./round_assembler.ts";
 const CALL_MS_MAX = 60_000;
 const CALL_MS_PER_ROBOT = 0.5;
 
+/** Time for a message to pass through Redis on a busy machine. */
+const TRANSIT_MS = 500;
+
 function serve({ config, source, plan }: ObserverSettings): void {
   const { robots } = config;
   const module = source && compileProtocol(source);
   const lastFaultMs = allFaultsDueMs(drawCrashTimes(plan, config.seed), config.killEveryMs);
-  const runner = new ObserverRunner({ run: config, module, lastFaultMs });
   const crashes = new RunCrashes(config);
+  const rules = plan.rules.filter(
+    ({ kind }) => familyOf(kind) === "message" || kind === "pause" || kind === "slow",
+  );
+  const delayMs = latencyRangeOf(config.network?.latency).maxMs + planDuration({ rules }).stallMs;
+  const inTransitSinceMs = (timeMs: number): number => Math.max(0, timeMs - delayMs - TRANSIT_MS);
+  const runner = new ObserverRunner({
+    run: config,
+    module,
+    lastFaultMs,
+    crashes,
+    inTransitSinceMs,
+  });
   const timeoutMs = Math.ceil(Math.max(CALL_MS_MAX, robots * CALL_MS_PER_ROBOT));
 
   process.on("message", ({ round, pieces }: AssembledRound) => {
@@ -46,9 +62,9 @@ function serve({ config, source, plan }: ObserverSettings): void {
     }
     try {
       const row = callWithTimeout(() => runner.observe(reports, missingReports), timeoutMs);
-      const { names, answer, notes, advice } = runner.observation;
+      const { values: _, curve: __, ...summary } = runner.observation;
       reply({
-        update: { row, names, answer, notes, advice, violation: runner.violation },
+        update: { row, ...summary, violation: runner.violation },
         end: endOf(runner),
       });
     } catch (error) {

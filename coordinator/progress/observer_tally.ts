@@ -37,12 +37,13 @@ export class ObserverTally {
 
   /** Returns the result so far. Its costs end with the latest observed round. */
   result(startedAtMs: number, gossipMs: number): RunObservation {
-    const { row, names = [], answer, notes = [], advice } = this.latest ?? {};
+    const { row, names = [], booleans, answer, notes = [], advice } = this.latest ?? {};
     const { timeMs = 0, values = {} } = row ?? {};
     const run = { startedAtMs, endedAtMs: startedAtMs + timeMs, gossipMs };
     const totals = this.#timeline.measure(run)?.end ?? null;
     return {
       names,
+      booleans,
       values,
       curve: this.curve,
       answer,

@@ -115,8 +115,8 @@ export interface MeanEstimate {
   /** The margin of error at 95% confidence (Student's t). Null for one run, and for Wilson's interval. */
   readonly margin: number | null;
   /**
-   * The 95% confidence interval, or null if there is none. It is Wilson's score interval for a fraction
-   * or an observer's number that is 0 or 1 in every run of the combination. Otherwise, it is the part
+   * The 95% confidence interval, or null if there is none. It is Wilson's score interval for an observer's
+   * boolean, and for a fraction that is 0 or 1 in every run of the combination. Otherwise, it is the part
    * of `mean ± margin` in which the measurement can lie.
    */
   readonly interval: readonly [low: number, high: number] | null;
@@ -406,7 +406,7 @@ export function explainIntervals(
   );
   return [
     all.some(({ margin, interval }) => margin === null && interval !== null) &&
-      "A value that was 0 or 1 in every run has a Wilson interval.",
+      "An all-or-nothing outcome has a Wilson interval.",
     all.some(isConstant) && "A value without an interval was the same in every run.",
   ].filter((sentence) => sentence !== false);
 }

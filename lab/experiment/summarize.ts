@@ -198,8 +198,9 @@ function summarizeRows(
     const valueMin = kind === "observed" ? -Infinity : 0;
     // Student's interval would claim certainty whenever a rare outcome has not happened yet.
     const isProbability =
-      (kind === "reliability" || kind === "observed") &&
-      values.every((value) => value === 0 || value === 1);
+      kind === "reliability"
+        ? values.every((value) => value === 0 || value === 1)
+        : rows.every((row) => row.values[name] === undefined || row.booleans?.includes(name));
     const runsCutOff = rows.filter(({ valuesCutOff }) => valuesCutOff?.includes(name)).length;
     estimates[name] = {
       ...(isProbability ? estimateProbability(values) : estimateMean(values, valueMax, valueMin)),

@@ -18,12 +18,25 @@ import {
   PermanentCrashes,
   survivorsMin,
 } from "../../lib/faults/permanent_crashes.ts";
-import { familyOf, type Rule, RULE_KINDS, type RuleKind } from "../../lib/faults/plan.ts";
+import {
+  DELAY_MS_MAX,
+  familyOf,
+  type Rule,
+  RULE_KINDS,
+  type RuleKind,
+} from "../../lib/faults/plan.ts";
 import { VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
 import { SwarmRandom } from "../../lib/simulation/swarm_random.ts";
 import { convergenceRounds, type RobotScenario, storedEdgesMax } from "./scenario.ts";
 import { drawRule, withRandomWindow } from "../../lib/simulation/swarm_rules.ts";
-import { hasWinner, isAntiEntropy, withParameters } from "../../robots/protocols/choice.ts";
+import {
+  fixedLengthMs,
+  hasWinner,
+  isAntiEntropy,
+  lastObservedRound,
+  observeEveryMin,
+  withParameters,
+} from "../../robots/protocols/choice.ts";
 import { hopMsMax } from "../../lib/gossip/network.ts";
 import { encodedBytesOf } from "../../robots/secret/flow_control.ts";
 
@@ -58,8 +71,11 @@ const RULES_MAX = 8;
 
 /** Minimum duration of the fault phase, in gossip periods. */
 export const PHASE_PERIODS_MIN = 5;
-/** Maximum duration of the fault phase, in gossip periods. */
+/** Maximum duration of a fault phase that is not prolonged, in gossip periods. */
 export const PHASE_PERIODS_MAX = 15;
+
+/** The latest end of prolonged faults and runs. It leaves time for the events that they schedule. */
+const END_MS_MAX = VIRTUAL_MS_MAX - DELAY_MS_MAX;
 
 /** Exchange modes to pick from. Push-pull is the default, so it gets double weight. */
 const EXCHANGES: readonly Exchange[] = ["push-pull", "push-pull", "pull", "push"];
@@ -76,7 +92,7 @@ function affectsPublishing(kind: RuleKind): boolean {
  * Derives a scenario with two to eight random fault rules and randomized settings (Groce et al.
  * 2012, "Swarm Testing").
  *
- * @param base Starting scenario. Its rules precede the generated ones.
+ * @param base Starting scenario. Its rules precede the generated ones. Its run may be prolonged.
  * @param seed Determines the result, and becomes the scenario's seed.
  * @param fixed Settings that keep their values from `base`; none by default.
  */
@@ -100,6 +116,11 @@ export function swarmScenario(
     drawn.faultsMs = Math.min(wordMs + drawn.faultsMs, streamEndMs(base.stream, base.words));
     drawn.copies = first.chance(0.7) ? base.copies : Math.min(drawn.copies, base.robots - 1);
   }
+  // A short phase tests a start and a recovery at little cost, so half of the seeds keep it.
+  const lateMax = fixed.includes("faultsMs") ? 0 : lateRoundsMax({ ...base, seed });
+  const lateRounds = lateMax > 0 && first.chance(0.5) ? first.integer(1, lateMax) : 0;
+  if (lateRounds > 0)
+    drawn.faultsMs = Math.min(drawn.faultsMs + lateRounds * base.gossipMs, END_MS_MAX);
   for (const name of fixed) restoreSetting(drawn, base, name);
   const { exchange, fanout, ...settings } = drawn;
   // In another protocol, parameters with these names may have other meanings and ranges.
@@ -112,15 +133,49 @@ export function swarmScenario(
   const crashStop = kinds.indexOf("crash-stop");
   if (crashStop >= 0 && !canApplyCrashes(plan, { ...base, seed }))
     plan.rules.splice(base.plan.rules.length + crashStop, 1);
-  const scenario = { ...base, ...settings, protocol, seed, plan };
-  scenario.convergenceRoundsMax = roundsAllowed(scenario);
-  return scenario;
+  const scenario = prolonged({ ...base, ...settings, protocol, seed, plan }, lateRounds);
+  return { ...scenario, convergenceRoundsMax: roundsAllowed(scenario) };
 }
 
 /** Says when the faults of a swarm end, as a whole line: `faults end after ..., depending on the seed`. */
 export function describeSwarmFaultEnd(base: RobotScenario): string {
   const rounds = `${PHASE_PERIODS_MIN} to ${PHASE_PERIODS_MAX} rounds`;
-  return `faults end ${base.stream ? `${rounds} after one of the words` : `after ${rounds}`}, depending on the seed`;
+  const short = `faults end ${base.stream ? `${rounds} after one of the words` : `after ${rounds}`}`;
+  if (lateRoundsMax(base) === 0) return `${short}, depending on the seed`;
+  return `${short}; half of the seeds prolong them, and the run, by up to ${base.stream ? "the cool-down" : "its length"}`;
+}
+
+/**
+ * Returns the rounds by which faults must outlast the short phase to reach the end of a run. That phase
+ * covers only anti-entropy on a fast, complete graph, and the words of a stream.
+ */
+function lateRoundsMax(run: RobotScenario): number {
+  const { protocol, gossipMs, robots, stream } = run;
+  if (stream) return Math.ceil(stream.coolDownMs / gossipMs);
+  if (protocol.isObserved) return Math.max(0, lastObservedRound(run) - PHASE_PERIODS_MIN);
+  const own = isAntiEntropy(protocol) ? 0 : convergenceRounds(robots);
+  const rounds = own + topologyRounds(run) + transferRounds(run) + networkRounds(run);
+  // Most of virtual time is kept for the recovery.
+  return Math.min(rounds, Math.floor(VIRTUAL_MS_MAX / 4 / gossipMs));
+}
+
+/**
+ * Adds rounds to a run of fixed length, as far as virtual time allows. An observer's goal then has as
+ * long after the faults as with a short phase.
+ */
+function prolonged(run: RobotScenario, lateRounds: number): RobotScenario {
+  const { protocol, gossipMs, stream } = run;
+  const spareMs = END_MS_MAX - gossipMs - (fixedLengthMs(run) ?? Infinity);
+  const added = Math.min(lateRounds, Math.floor(spareMs / gossipMs));
+  if (added <= 0) return run;
+  if (stream)
+    return { ...run, stream: { ...stream, coolDownMs: stream.coolDownMs + added * gossipMs } };
+  const rounds = lastObservedRound(run) + added;
+  const observeEvery = Math.max(
+    Number(protocol.parameters["observeEvery"]),
+    observeEveryMin(rounds),
+  );
+  return { ...run, protocol: withParameters(protocol, { rounds, observeEvery }) };
 }
 
 /**

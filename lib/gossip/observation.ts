@@ -26,6 +26,8 @@ export interface ObservedRound {
 export interface RunObservation {
   /** Every name that the observer has returned, even without a value, in order of appearance. */
   readonly names: readonly string[];
+  /** The names whose values were all booleans, which count as 1 and 0. Absent if there are none. */
+  readonly booleans?: readonly string[] | undefined;
   /** The values of the last round. */
   readonly values: ObservedValues;
   readonly curve: readonly ObservedRound[];

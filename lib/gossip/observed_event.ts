@@ -10,7 +10,7 @@ import { formatObserved, type ObservedRound, type RunObservation } from "./obser
 /** A row of a curve, with the names, the answer and the notes as of that round. */
 export interface ObservedUpdate extends Pick<
   RunObservation,
-  "names" | "answer" | "notes" | "advice"
+  "names" | "booleans" | "answer" | "notes" | "advice"
 > {
   readonly row: ObservedRound;
   /** The violation that the observer has declared in this round, in its own words. */

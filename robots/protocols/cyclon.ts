@@ -109,9 +109,10 @@ const cyclon: Protocol<CyclonParameters, CyclonData, CyclonReport> = {
     };
   },
   observe(robotCount, { size, rounds }) {
-    const sizeNote =
-      robotCount <= size + 1 &&
-      `a view of ${size} has room for every peer, so nothing is sampled; try --robots ${25 * size} --topology ring`;
+    const sizeNote = robotCount <= size + 1 && {
+      note: `a view of ${size} has room for every peer, so nothing is sampled`,
+      advice: `try --robots ${25 * size} --topology ring`,
+    };
     return (reports, round) => {
       const views = new Map([...reports].map(([id, { view }]) => [id, view]));
       // Maps each living robot to those that have it in their view.
@@ -131,7 +132,7 @@ const cyclon: Protocol<CyclonParameters, CyclonData, CyclonReport> = {
         in_degree_sd: Math.sqrt(mean(degrees.map((each) => (each - degree) ** 2))),
         dead_links: deadLinks,
         answer: round === rounds && describeOverlay(views, knownBy, robotCount, deadLinks),
-        note: sizeNote || describeOverlaps([...reports.values()]),
+        ...(sizeNote || describeOverlaps([...reports.values()])),
       };
     };
   },
@@ -161,12 +162,14 @@ function pluralize(count: number, noun: string): string {
   return `${count.toLocaleString("en-US")} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-function describeOverlaps(reports: CyclonReport[]): string | false {
+function describeOverlaps(reports: CyclonReport[]) {
   const overlaps = mean(reports.map((report) => report.overlaps));
   const exchanges = mean(reports.map((report) => report.exchanges));
   return (
-    overlaps > OVERLAP_FRACTION_MAX * exchanges &&
-    `more than ${100 * OVERLAP_FRACTION_MAX}% of the exchanges overlapped, so in_degree_sd is higher than in the paper's model; raise --gossip-interval to over ${1 / OVERLAP_FRACTION_MAX} round trips, such as 10s, and do not use --synchronous`
+    overlaps > OVERLAP_FRACTION_MAX * exchanges && {
+      note: `more than ${100 * OVERLAP_FRACTION_MAX}% of the exchanges overlapped, so in_degree_sd is higher than in the paper's model`,
+      advice: `raise --gossip-interval to over ${1 / OVERLAP_FRACTION_MAX} round trips, such as 10s, and do not use --synchronous`,
+    }
   );
 }
 

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
 import { capitalize, formatThousands, pluralize, quote } from "../../lib/format.ts";
 import { describeStreamEnd, publishAtMs } from "../../lib/gossip/deliveries.ts";
 import {
@@ -64,6 +65,9 @@ export interface ObserverRunnerOptions {
   readonly module?: ProtocolModule | undefined;
   /** The time by which all planned faults have started, or 0. `done` counts only after it. */
   readonly lastFaultMs: number;
+  readonly crashes: PermanentCrashes;
+  /** Returns the time at which the oldest message in transit was sent. It is called only on demand. */
+  readonly inTransitSinceMs: (timeMs: number) => number;
 }
 
 /** The problem of an observer whose call was interrupted. */
@@ -81,8 +85,11 @@ export function describeObserverFailure(
 export class ObserverRunner {
   readonly #options: ObserverRunnerOptions;
   readonly #curve: ObservedRound[] = [];
-  /** Maps each name to whether it has had a value. */
-  readonly #names = new Map<string, boolean>();
+  /** Maps each name to the type of its values so far. A single number makes it a number. */
+  readonly #names = new Map<string, "none" | "boolean" | "number">();
+  readonly #crashed = new Set<number>();
+  /** Number of entries in the schedule of permanent crashes that have happened. */
+  #crashCount = 0;
   #observer: ProtocolObserver | undefined;
   #nextRound: number | undefined = 0;
   #ending: RunEnding | undefined;
@@ -121,8 +128,11 @@ export class ObserverRunner {
     if (this.#awaited !== undefined)
       notes.push(`the observer was done before ${this.#awaited}, so the run went on`);
     const values = this.#curve.at(-1)?.values ?? {};
+    const names = [...this.#names.keys()];
+    const booleans = names.filter((name) => this.#names.get(name) === "boolean");
     return {
-      names: [...this.#names.keys()],
+      names,
+      booleans: booleans.length > 0 ? booleans : undefined,
       values,
       curve: this.#curve,
       answer: this.#answer,
@@ -173,7 +183,16 @@ export class ObserverRunner {
       return { note, answer: capitalize(note) };
     }
     const observer = (this.#observer ??= this.#createObserver());
-    const result: unknown = observer(reports, round, timeMs);
+    const { crashes, inTransitSinceMs } = this.#options;
+    while ((crashes.schedule[this.#crashCount]?.atMs ?? Infinity) <= timeMs)
+      for (const robot of crashes.schedule[this.#crashCount++]!.robots)
+        this.#crashed.add(robot + 1);
+    const result: unknown = observer(reports, round, timeMs, {
+      crashed: this.#crashed,
+      get inTransitSinceMs() {
+        return inTransitSinceMs(timeMs);
+      },
+    });
     if (isObject(result) && !(Symbol.iterator in result)) return result;
     const found = result instanceof Map ? "a Map" : quote(result);
     throw new Error(`it must return an object such as { error: 0.1 }, got ${found}`);
@@ -217,9 +236,7 @@ export class ObserverRunner {
       const reason = run.stream ? describeStreamEnd(run.stream) : `observed for ${rounds}`;
       return { kind: "measured", reason };
     }
-    const limit = run.stream ? "--cool-down" : "the protocol's parameter rounds";
-    const reason = `the observer was not done after ${rounds}; ${limit} sets that limit`;
-    return { kind: "timed-out", reason };
+    return { kind: "timed-out", reason: `the observer was not done after ${rounds}` };
   }
 
   /** Names a planned event that is still to come, and that an early success must not skip. */
@@ -237,11 +254,12 @@ export class ObserverRunner {
       if (value === undefined || value === null) continue;
       if (Number.isFinite(value) || typeof value === "boolean") {
         values[name] = Number(value);
-        this.#names.set(name, true);
+        if (this.#names.get(name) !== "number")
+          this.#names.set(name, typeof value === "boolean" ? "boolean" : "number");
         continue;
       }
       // A ratio is often 0 / 0 until something has happened. Any later, it is a mistake.
-      if (typeof value === "number" && !isFinal && !this.#names.get(name)) continue;
+      if (typeof value === "number" && !isFinal && this.#names.get(name) === "none") continue;
       const found = typeof value === "bigint" ? `${value}n` : quote(value);
       const advice = typeof value === "number" ? "; check for a division by zero" : "";
       throw new Error(
@@ -265,7 +283,7 @@ export class ObserverRunner {
       throw new Error(`the name ${name} is taken by a measurement of the words; choose another`);
     if (this.#names.size === NAMES_MAX)
       throw new Error(`it returns more than ${NAMES_MAX} names, such as ${name}`);
-    this.#names.set(name, false);
+    this.#names.set(name, "none");
   }
 }
 

@@ -10,11 +10,17 @@
  */
 import type { Protocol } from "./types.ts";
 
-/** A robot that receives nothing stops halving here, before its weight is rounded to zero. */
+/**
+ * A robot that receives nothing stops halving here, before its weight is rounded to zero. It keeps
+ * sending, or else all robots could fall silent for good during a long loss.
+ */
 const WEIGHT_MIN = 1e-300;
 
 /** Up to this relative error, the answer says that the robots agree on the true mean. */
 const ERROR_MAX = 1e-5;
+
+/** An agreement has the time and the estimates with which it began. Any estimate is far from these. */
+const NO_AGREEMENT = { sinceMs: 0, lowest: -Infinity, highest: Infinity };
 
 /** The spread of the estimates at which the run ends, and its greatest length. */
 export type PushSumParameters = { epsilon: number; rounds: number };
@@ -38,9 +44,10 @@ const pushSum: Protocol<PushSumParameters, PushSumData, number> = {
     return {
       onTick() {
         const [peer] = robot.randomNeighbors(1);
-        if (peer === undefined || weight < WEIGHT_MIN) return;
-        sum /= 2;
-        weight /= 2;
+        if (peer === undefined) return;
+        const parts = weight < WEIGHT_MIN ? 1 : 2;
+        sum /= parts;
+        weight /= parts;
         robot.send(peer, "half", { data: [sum, weight] });
       },
       onMessage({ data }) {
@@ -56,7 +63,8 @@ const pushSum: Protocol<PushSumParameters, PushSumData, number> = {
     const started = new Set<number>();
     let total = 0;
     let totalMagnitude = 0;
-    return (estimates, round) => {
+    let agreement = NO_AGREEMENT;
+    return (estimates, round, timeMs, context) => {
       let lowest = Infinity;
       let highest = -Infinity;
       for (const [id, estimate] of estimates) {
@@ -74,7 +82,15 @@ const pushSum: Protocol<PushSumParameters, PushSumData, number> = {
       // These say how wrong the worst robot is, and how far two disagree.
       const error = Math.max(highest - mean, mean - lowest) / scale;
       const spread = (highest - lowest) / scale;
-      const done = spread < epsilon;
+      // A robot that returns brings its input again.
+      const isAwaited = (id: number) => !estimates.has(id) && context?.crashed.has(id) === false;
+      const agrees = spread < epsilon && !started.values().some(isAwaited);
+      const drift = Math.max(highest - agreement.lowest, agreement.highest - lowest) / scale;
+      if (!agrees) agreement = NO_AGREEMENT;
+      else if (drift >= epsilon) agreement = { sinceMs: timeMs, lowest, highest };
+      // A wrong agreement is final only once the halves from before it have arrived or are lost.
+      const done =
+        agrees && (error < epsilon || (context?.inTransitSinceMs ?? timeMs) >= agreement.sinceMs);
       if (!done && round < rounds) return { error, spread, done };
       const noun = estimates.size < robotCount ? "running robot" : "robot";
       const who = pluralize(estimates.size, noun);

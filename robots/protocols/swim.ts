@@ -14,14 +14,14 @@
  * Nobody joins or leaves on purpose.
  *
  * The observer returns these numbers, and ends the run when `detected` reaches 1. Times count from
- * the crash, are means over the robots that are down, and are rounded to observations.
+ * the crash, are means over the robots that have crashed for good, and are rounded to observations.
  *
  * - `detected`: the fraction of the running robots that have declared a crashed one dead.
  * - `suspicion_s`: seconds until the first robot suspects a crashed one.
  * - `verdict_s`: seconds until all robots that are up have declared it dead.
  * - `missed_probes`: the fraction of probes without an answer, among the robots that are up.
  * - `false_suspicions`: the number of missed probes whose target was up.
- * - `false_verdicts`: the number of robots that were declared dead without ever having been down.
+ * - `false_verdicts`: the number of robots that were declared dead after being up for a whole suspicion.
  *
  * @module
  */
@@ -90,6 +90,8 @@ export interface SwimReport {
   dead: number[];
   /** The robots whose suspicion has ever timed out here, even if they refuted the verdict later. */
   expired: number[];
+  /** For each of those, the time since the start of the latest suspicion that timed out. */
+  expiredAgesMs: number[];
 }
 
 const swim: Protocol<SwimParameters, SwimData, SwimReport> = {
@@ -197,47 +199,42 @@ const swim: Protocol<SwimParameters, SwimData, SwimReport> = {
   observe(robotCount, parameters) {
     const measureDetection = observeDetection(robotCount);
     const measureMistakes = observeMistakes(robotCount, parameters);
-    const { spreadMs, timeoutMs, probeMs, suspicionMult, rounds, observeEvery } = parameters;
+    const { spreadMs, timeoutMs, probeMs, rounds, observeEvery } = parameters;
     const intervalMsMax = Math.min(spreadMs, timeoutMs, probeMs - timeoutMs);
-    return (reports, round, timeMs) => {
+    return (reports, round, timeMs, context) => {
       const intervalMs = round === 0 ? 0 : timeMs / round;
-      const { outages, outageMsMax, ...detection } = measureDetection(reports, timeMs);
+      const isCrashed = (id: number) => context?.crashed.has(id) ?? !reports.has(id);
+      const { outages, ...detection } = measureDetection(reports, timeMs, isCrashed);
       const mistakes = measureMistakes(reports, timeMs, intervalMs);
       const notes = [];
-      // Only the last round may say `false`, because a robot that is down could still restart.
+      const advice = [];
+      // Only the last round may say `false`, because a run without a crash waits for nothing.
       let done: boolean | undefined;
-      if (reports.size === robotCount) {
-        notes.push("no robot is down; to measure detection times too, add --crash 0.1");
+      if (outages.size === 0) {
+        notes.push("no robot has crashed for good, so there are no detection times");
+        advice.push("to measure them, add --crash 0.1");
       } else if (detection.detected === 1) {
         done = true;
-      } else if (
-        round === rounds &&
-        outageMsMax < suspicionMult * probeMs &&
-        hasRestarts(reports)
-      ) {
-        // These outages are too short to detect, but the fraction would pass for a failure to do so.
-        detection.detected = undefined;
-        notes.push("no robot has been down long enough for a verdict; use --crash or more rounds");
       } else if (round === rounds) {
-        done = false;
+        // Without the context, a robot that is down may only be restarting.
+        if (context || !hasRestarts(reports)) done = false;
         notes.push("verdicts may need more rounds, or may never cross a sparse or split network");
       }
       if (intervalMs > intervalMsMax) {
-        notes.push(`the timers fire late unless --gossip-interval is at most ${intervalMsMax}ms`);
+        notes.push(`the timers fire late, because a round is longer than ${intervalMsMax} ms`);
+        advice.push(`use a --gossip-interval of at most ${intervalMsMax}ms`);
       }
       if (observeEvery > 1) {
         notes.push(
           `with observeEvery, times can be off by ${(observeEvery * intervalMs) / 1000} s`,
         );
       }
-      const isTooShort = outages.size > 0 && detection.detected === undefined;
       const answer =
         (done || round === rounds) &&
-        (isTooShort
-          ? `No robot has been down long enough for a verdict after ${timeMs / 1000} s`
-          : describeVerdicts(reports, outages, timeMs)) +
+        describeVerdicts(reports, outages, timeMs) +
           describeMistakes(reports, mistakes.false_verdicts);
-      return { ...detection, ...mistakes, done, answer, note: notes.join("; ") };
+      const texts = { answer, note: notes.join("; "), advice: advice.join("; ") };
+      return { ...detection, ...mistakes, done, ...texts };
     };
   },
 };
@@ -250,7 +247,7 @@ function createMembership(robot: ProtocolRobot<SwimData>, parameters: SwimParame
   const latest = new Map<number, Update>();
   const suspicions = new Map<number, { sinceMs: number; accusers: Set<number> }>();
   const outbox = new Map<number, { update: Update; sends: number }>();
-  const expired = new Set<number>();
+  const expiredSinceMs = new Map<number, number>();
 
   // These formulas come from memberlist, the library that implements SWIM for Serf.
   const { retransmitMult, suspicionMult, unconfirmedMult, probeMs } = parameters;
@@ -296,7 +293,7 @@ function createMembership(robot: ProtocolRobot<SwimData>, parameters: SwimParame
       for (const [id, { sinceMs, accusers }] of suspicions) {
         const doubt = accusersMax > 1 ? 1 - Math.log(accusers.size) / Math.log(accusersMax) : 0;
         if (robot.nowMs - sinceMs < confirmedMs * (1 + doubt * (unconfirmedMult - 1))) continue;
-        expired.add(id);
+        expiredSinceMs.set(id, sinceMs);
         declare(id, DEAD);
       }
     },
@@ -323,7 +320,8 @@ function createMembership(robot: ProtocolRobot<SwimData>, parameters: SwimParame
     report: () => ({
       suspects: [...suspicions.keys()],
       dead: [...latest.keys()].filter((id) => get(id).status === DEAD),
-      expired: [...expired],
+      expired: [...expiredSinceMs.keys()],
+      expiredAgesMs: Array.from(expiredSinceMs.values(), (ms) => Math.round(robot.nowMs - ms)),
     }),
   };
 }
@@ -401,7 +399,7 @@ function describeVerdicts(
   outages: ReadonlyMap<number, Outage>,
   timeMs: number,
 ): string {
-  if (outages.size === 0) return `No robot is down after ${timeMs / 1000} s`;
+  if (outages.size === 0) return `No robot has crashed for good after ${timeMs / 1000} s`;
   const down = [...outages.keys()];
   const whom = down.length === 1 ? `r${down[0]}` : `the ${pluralize(down.length, "crashed robot")}`;
   const survivors = pluralize(reports.size, hasRestarts(reports) ? "running robot" : "survivor");
@@ -437,12 +435,16 @@ function pluralize(count: number, noun: string): string {
   return `${count.toLocaleString("en-US")} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-/** Measures how fast the robots that are down were detected. They are the ones without a report. */
+/** Measures how fast the robots that have crashed for good were detected. */
 function observeDetection(robotCount: number) {
   const outages = new Map<number, Outage>();
-  return (reports: ReadonlyMap<number, SwimReport>, timeMs: number) => {
+  return (
+    reports: ReadonlyMap<number, SwimReport>,
+    timeMs: number,
+    isCrashed: (id: number) => boolean,
+  ) => {
     for (let id = 1; id <= robotCount; id++) {
-      if (reports.has(id)) outages.delete(id);
+      if (!isCrashed(id)) outages.delete(id);
       else if (!outages.has(id)) outages.set(id, { sinceMs: timeMs });
     }
     const suspected = new Set<number>();
@@ -451,16 +453,13 @@ function observeDetection(robotCount: number) {
       for (const id of suspects) suspected.add(id);
       for (const id of dead) verdicts.set(id, (verdicts.get(id) ?? 0) + 1);
     }
-    let outageMsMax = 0;
     for (const [id, outage] of outages) {
-      outageMsMax = Math.max(outageMsMax, timeMs - outage.sinceMs);
       const elapsedS = (timeMs - outage.sinceMs) / 1000;
       if (suspected.has(id) || verdicts.has(id)) outage.suspicionS ??= elapsedS;
       if (verdicts.get(id) === reports.size) outage.verdictS ??= elapsedS;
     }
     return {
       outages,
-      outageMsMax,
       detected: mean([...outages.keys()].map((id) => (verdicts.get(id) ?? 0) / reports.size)),
       suspicion_s: mean([...outages.values()].map(({ suspicionS }) => suspicionS)),
       verdict_s: mean([...outages.values()].map(({ verdictS }) => verdictS)),
@@ -481,7 +480,8 @@ function observeMistakes(robotCount: number, { probeMs }: SwimParameters) {
       // A new start time reveals even an outage that fell between two observations.
       if (timeMs > 0 && report?.startedMs !== previousReports.get(id)?.startedMs) {
         previousReports.delete(id);
-        if (report) lastDownMs.set(id, report.startedMs);
+        // The robot's clock may be wrong.
+        if (report) lastDownMs.set(id, Math.min(Math.max(report.startedMs, previousMs), timeMs));
       }
       if (!report) lastDownMs.set(id, timeMs);
     }
@@ -497,7 +497,10 @@ function observeMistakes(robotCount: number, { probeMs }: SwimParameters) {
         if (wasUp) falseSuspicions += count - (previousReports.get(id)?.misses[target] ?? 0);
         missCount += count;
       }
-      for (const target of report.expired) if (!lastDownMs.has(target)) falselyDead.add(target);
+      for (const [i, target] of report.expired.entries()) {
+        const suspectedMs = timeMs - report.expiredAgesMs[i]!;
+        if ((lastDownMs.get(target) ?? -Infinity) < suspectedMs) falselyDead.add(target);
+      }
       previousReports.set(id, report);
     }
     previousMs = timeMs;

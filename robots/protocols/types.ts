@@ -63,12 +63,25 @@ export interface Protocol<Parameters = object, Data = unknown, Report = unknown>
  * @param reports Maps the number of each robot that is up to a copy of its report, in ascending order.
  * @param round Number of gossip intervals since time zero. Round 0 shows the state after `start`.
  * @param timeMs Milliseconds since time zero.
+ * @param context Absent only if a wrapper does not pass it on.
  */
 export type ProtocolObserver<Report = unknown> = (
   reports: ReadonlyMap<number, Report>,
   round: number,
   timeMs: number,
+  context?: ObserverContext,
 ) => ObserverResult;
+
+/** The facts about a round that no robot can report. They are valid only during the call. */
+export interface ObserverContext {
+  /** The robots that have crashed for good. Any other robot without a report is restarting or has yet to start. */
+  readonly crashed: ReadonlySet<number>;
+  /**
+   * The time before which every message that was sent has been handled or lost, or delayed by over
+   * 10 s and past the last round. A real run estimates it from the latency and the fault plan.
+   */
+  readonly inTransitSinceMs: number;
+}
 
 /** An observer's findings in one round. */
 export interface ObserverResult {
@@ -86,6 +99,8 @@ export interface ObserverResult {
   readonly violation?: string | false | undefined;
   /** A remark that is shown with the results if this round is the last. */
   readonly note?: string | false | undefined;
+  /** As a string, the remedy for `note`. Name options only here, because a page has no command line. */
+  readonly advice?: string | number | boolean | undefined;
   /**
    * Every other property must be a finite number, a boolean, or `undefined` if it has no value in
    * this round. A boolean is recorded as 1 or 0, so its mean over many runs is a probability.

@@ -5,7 +5,6 @@ import { expect, test } from "vitest";
 
 import { executePageCommand } from "../../coordinator/nemesis/page_commands.ts";
 import { DEFAULT_SECRET } from "../../coordinator/options.ts";
-import { robotName } from "../../lib/ids.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { blockWinnerKey } from "../support/blocked_run.ts";
 import { eventually } from "../support/eventually.ts";
@@ -65,7 +64,7 @@ test("with --crash 0.3, the simulator's victims exit for good, and a survivor wr
   const simulated = stdout
     .split("\n")
     .filter((line) => line.includes('"crash-stopped"'))
-    .map((line) => robotName(JSON.parse(line).robot));
+    .map((line) => JSON.parse(line).robot as string);
   expect(simulated.sort()).toEqual(victims);
 });
 

@@ -9,6 +9,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { forceCollide, forceLink, forceManyBody, forceSimulation, forceX, forceY } from "d3-force";
 import type { SimulationStep } from "../../lab/simulator/step.ts";
+import { numberOf } from "../../lib/ids.ts";
 
 interface Point {
   x: number;
@@ -48,7 +49,9 @@ const trace = execFileSync(
   { encoding: "utf8" },
 );
 const lines = trace.trim().split("\n");
-writeFileSync(TARGET, draw(lines.map((line) => JSON.parse(line) as SimulationStep)));
+const withIndexes = (key: string, value: string): unknown =>
+  key === "robot" || key === "peer" ? numberOf(value) - 1 : value;
+writeFileSync(TARGET, draw(lines.map((line) => JSON.parse(line, withIndexes) as SimulationStep)));
 console.log(`${TARGET}: hearsay ${ARGUMENTS}`);
 
 function draw(steps: readonly SimulationStep[]): string {

@@ -41,7 +41,7 @@ test("every display has the Wilson interval for reaching every robot", async () 
   expect(scores).toEqual([expect.closeTo(-1.96, 3), expect.closeTo(1.96, 3)]);
 });
 
-test("every display has the Wilson interval for an outcome, whatever the other combinations have", async () => {
+test("every display has the Wilson interval for a boolean, but not for a number that is always 0", async () => {
   const file = join(tempDirectory(), "outcome.mjs");
   writeFileSync(
     file,
@@ -60,7 +60,7 @@ test("every display has the Wilson interval for an outcome, whatever the other c
   }
   expect(measurement).not.toContain("cut off");
   expect(summary.combinations.map(({ estimates }) => estimates["splits"]!.interval)).toEqual([
-    [0, expect.closeTo(0.278, 3)],
+    [0, 0],
     [2, 2],
   ]);
 });

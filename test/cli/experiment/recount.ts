@@ -210,7 +210,8 @@ function readSurvivors(trace: string, robots: number) {
   const all = trace
     .trimEnd()
     .split("\n")
-    .map((line) => JSON.parse(line) as Step);
+    .map((line) => JSON.parse(line) as Omit<Step, "robot"> & { robot?: string })
+    .map((step): Step => ({ ...step, robot: Number(step.robot?.slice(1)) - 1 }));
   const survivors = new Set(Array.from({ length: robots }, (_, robot) => robot));
   for (const { kind, robot } of all) if (kind === "crash-stopped") survivors.delete(robot);
   // This also drops the last line, which has the product's own result.

@@ -57,7 +57,7 @@ describe("hearsay sim with one seed", () => {
     const steps = lines.map((line) => JSON.parse(line) as { kind: string });
     expect(steps[0]).toMatchObject({
       kind: "generation-started",
-      robot: 0,
+      robot: "r1",
       generation: 1,
       atMs: 0,
     });

@@ -37,6 +37,22 @@ describe("--replay", () => {
     expect(stdout).toMatch(/^violation reproduced: /m);
   });
 
+  test("names the robots in JSON steps as the IDs of messages do", async () => {
+    const path = writeTempFile(
+      replayText(SCENARIO_REPLAY, { scenario, violation, trace: "0".repeat(16) }),
+    );
+    const { stdout } = await sim(["--replay", path, "--json"]);
+    const steps = stdout
+      .split("\n")
+      .slice(0, -2)
+      .map((line) => JSON.parse(line) as Record<string, string>);
+    const names = Array.from({ length: scenario.robots }, (_, i) => `r${i + 1}`);
+    for (const key of ["robot", "peer"])
+      expect(new Set(steps.flatMap((step) => step[key] ?? []))).toEqual(new Set(names));
+    for (const { kind, robot, messageId } of steps)
+      if (kind === "sent") expect(messageId).toMatch(new RegExp(`^${robot}-`));
+  });
+
   test("prints JSON lines with --json", async () => {
     const { traceHash } = simulate(scenario);
     const path = writeTempFile(

@@ -134,7 +134,10 @@ describe("an observer of a stream", () => {
 
   test("times out at the end of the stream, and keeps the deliveries", () => {
     const { ending, outcome } = run(observing("flood", "{ done: false }"), STREAM);
-    expect(ending).toEqual({ kind: "timed-out", reason: expect.stringContaining("--cool-down") });
+    expect(ending).toEqual({
+      kind: "timed-out",
+      reason: "the observer was not done after 47 rounds",
+    });
     expect(outcome.result!.deliveries).toMatchObject({ delivered: 1, isCutOff: false });
   });
 
@@ -679,7 +682,7 @@ describe("the built-in protocols", () => {
       robots: 60,
       ...settings,
     });
-    expect(notes).toEqual(overlaps ? [expect.stringContaining("raise --gossip-interval")] : []);
+    expect(notes).toEqual(overlaps ? [expect.stringMatching(/overlapped.* model$/)] : []);
   });
 
   test("Cyclon's observer gives the known values of a ring lattice", () => {
@@ -697,6 +700,93 @@ describe("the built-in protocols", () => {
   });
 
   test("Cyclon names the option that it needs", () => {
-    expect(run("cyclon:rounds=1").notes).toEqual([expect.stringContaining("--robots 500")]);
+    expect(run("cyclon:rounds=1").advice).toContain("--robots 500");
   });
+});
+
+function faults(...rules: object[]): SettingValues {
+  return { faults: JSON.stringify({ rules }) };
+}
+
+test("an observer learns of a permanent crash in its round, and never takes a restart for one", () => {
+  const file = fileWith(
+    "{}",
+    "",
+    `observe: () => (reports, _, __, { crashed }) => ({ up: reports.size, crashed: Number([...crashed].join("")) })`,
+  );
+  const { curve } = run(file, {
+    robots: 3,
+    ...faults(
+      { kind: "late-start", robots: ["r1"], delayMs: 150 },
+      { kind: "crash", robots: ["r2"], everyMs: 50, downMs: 5000 },
+      { kind: "crash-stop", robots: ["r3"], afterMs: 300 },
+    ),
+  });
+  expect(curve.map(({ values }) => values["crashed"])).toEqual([0, 0, 0, 3, 3, 3]);
+  expect(curve.at(-1)!.values["up"]).toBe(1);
+});
+
+test.each([
+  [`{ note: "slow", advice: "add --x" }`, { notes: ["slow"], advice: "add --x", names: [] }],
+  [`{ advice: "add --x" }`, { notes: [], advice: undefined, names: [] }],
+  [`{ note: "slow", advice: 2 }`, { advice: undefined, values: { advice: 2 } }],
+  [`{ advice: true, ms: 1, mixed: round > 0 || 1 }`, { booleans: ["advice"] }],
+])("tells advice, numbers and booleans apart in %s", (result, expected) => {
+  expect(run(fileWith(result))).toMatchObject(expected);
+});
+
+describe("push-sum", () => {
+  const delay = { kind: "delay", delayMs: 20_000, untilMs: 100 };
+
+  test.for<SettingValues>([
+    { robots: 2, reorder: 0.5, seed: "44" },
+    { robots: 2, latency: "20ms..300ms", seed: "113" },
+    faults(delay),
+  ])("waits for the halves in transit, given %o", ({ seed = "1", ...settings }) => {
+    const { base } = planSimulation({ protocol: "push-sum", ...settings }).series;
+    const { ending, observation } = simulate({ ...base, seed }).result!;
+    expect(ending.kind).toBe("measured");
+    expect(observation!.values["error"]).toBeLessThan(1e-6);
+  });
+
+  test.for<SettingValues>([
+    { loss: 0.3, duplicate: 0.2 },
+    { crash: 0.3 },
+    { robots: 2, killEveryMs: 300 },
+    faults({ kind: "crash", everyMs: 100, untilMs: 200, downMs: 20_000 }),
+    faults({ ...delay, from: ["r1"], delayMs: 200_000 }),
+    { gossipMs: 10, ...faults({ kind: "loss", rate: 1, afterMs: 30, untilMs: 11_000 }) },
+  ])("ends on a wrong value once all survivors are up, given %o", (settings) => {
+    const { ending, answer, curve, survivors } = run("push-sum:rounds=1500", settings);
+    expect([ending.kind, curve.at(-1)!.robotsUp]).toEqual(["measured", survivors]);
+    expect(answer).toContain("but the true mean is");
+  });
+});
+
+test.each(["pushSum", "swim"])("a wrapper of %s need not pass on the context", (name) => {
+  const path = join(tempDirectory(), "mine.js");
+  writeFileSync(
+    path,
+    `import { ${name} as inner } from "hearsay/protocol";
+    export default { ...inner, observe(count, parameters) {
+      const observer = inner.observe(count, parameters);
+      return (reports, round, timeMs) => observer(reports, round, timeMs);
+    } };`,
+  );
+  expect(run(path, { crash: 0.1 }).answer).toMatch(/^All 9 /);
+});
+
+test("the swarm finds a violation that needs a restart after round 80", async () => {
+  const late =
+    "{ violation: [...reports.values()].some((startedMs) => startedMs > 8000) && 'late' }";
+  const file = fileWith(
+    late,
+    "",
+    "start: ({ nowMs }) => ({ report: () => Math.abs(nowMs) < 20_000 && nowMs })",
+  );
+  await expect(checkProtocol({ protocol: `${file}:rounds=100`, seeds: 300 })).rejects.toMatchObject(
+    {
+      code: "ERR_PROTOCOL_VIOLATION",
+    },
+  );
 });

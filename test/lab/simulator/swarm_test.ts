@@ -13,6 +13,9 @@ import { type Adjustable, roundsAllowed, swarmScenario } from "../../../lab/simu
 import { hash32 } from "../../../lib/random.ts";
 import { parsePlan } from "../../../lib/faults/parse_plan.ts";
 import { RULE_KINDS, robotsInPlan } from "../../../lib/faults/plan.ts";
+import { planSimulation } from "../../../lab/sweep/plan.ts";
+import { fixedLengthMs } from "../../../robots/protocols/choice.ts";
+import type { SettingValues } from "../../../robots/settings.ts";
 import { antiEntropy } from "../../support/protocols.ts";
 
 function scenarios(
@@ -154,6 +157,31 @@ test.for([2, 3, 10])(
     }
   },
 );
+
+test.for<[SettingValues, number]>([
+  [{ protocol: "swim" }, 60_000],
+  [{ protocol: "cyclon", gossipMs: 30_000 }, 3_000_000],
+  [{ protocol: "swim:rounds=50000", gossipMs: 10 }, 500_000],
+  [{ protocol: "flood", publishEveryMs: 100, words: 1, warmUpMs: 0 }, 5000],
+  [{ protocol: "rumor" }, 8000],
+  [{ topology: "ring", robots: 100 }, 10_000],
+])("given %o, faults reach the end of the run, and leave time to recover", ([given, lengthMs]) => {
+  const { base } = planSimulation(given, { swarm: true }).series;
+  const all = scenarios(200, base);
+  const isShort = ({ faultsMs }: RobotScenario) => faultsMs <= 15 * base.gossipMs;
+  expect(Math.max(...all.map(({ faultsMs }) => faultsMs))).toBeGreaterThan(0.9 * lengthMs);
+  expect(all.filter(isShort).length).toBeGreaterThan(70);
+  for (const scenario of all) {
+    expect(robotScenario.parse(scenario)).toEqual(scenario);
+    const endMs = fixedLengthMs(scenario);
+    if (endMs === undefined) continue;
+    expect(endMs).toBeLessThan(VIRTUAL_MS_MAX);
+    if (2 * lengthMs < VIRTUAL_MS_MAX)
+      expect(endMs - scenario.faultsMs).toBeGreaterThanOrEqual(lengthMs - 15 * base.gossipMs);
+  }
+  for (const scenario of scenarios(20, base, ["faultsMs"]))
+    expect(fixedLengthMs(scenario)).toBe(fixedLengthMs(base));
+});
 
 test("roundsAllowed includes the quiet period and the fault phase", () => {
   const allowed = roundsAllowed({ ...DEFAULT_SCENARIO, quietMs: 500, faultsMs: 1000 });

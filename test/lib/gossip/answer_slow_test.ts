@@ -31,7 +31,7 @@ const CRASH = { crash: 0.4, crashAtMs: 850 };
 
 test.for<[string, SettingValues, string | RegExp]>([
   ["push-sum", { robots: 30 }, "All 30 robots agree on 15.5 after 31 rounds"],
-  ["push-sum", { robots: 30, loss: 0.2 }, "on 15.69 after 40 rounds, but the true mean is 15.5"],
+  ["push-sum", { robots: 30, loss: 0.2 }, "on 15.69 after 41 rounds, but the true mean is 15.5"],
   ["push-sum", CRASH, /^All 6 running robots agree .* but the true mean is 5.5$/],
   ["push-sum:rounds=5", {}, /^Timed out: 10 robots estimate [\d.]+ to [\d.]+ after 5 rounds; the/],
   ["push-sum:epsilon=0.1", {}, /^10 robots estimate [\d.]+ to [\d.]+ after/],
@@ -39,8 +39,8 @@ test.for<[string, SettingValues, string | RegExp]>([
   ["swim", CRASH, /the 4 crashed robots dead within [\d.]+ s of each crash$/],
   ["swim:rounds=30", { crash: 0.1 }, /^Timed out: 0 of 9 survivors had declared r\d+ dead when/],
   ["swim:rounds=30", CRASH, /dead when the run ended at 3 s, 2.1 s after the last crash$/],
-  ["swim", { robots: 30, killEveryMs: 1000 }, /^No robot has been down long enough for a verdict/],
-  ["swim:rounds=50", {}, /^No robot is down after 5 s$/],
+  ["swim", { robots: 30, killEveryMs: 1000 }, /^No robot has crashed for good after 60 s$/],
+  ["swim:rounds=50", {}, /^No robot has crashed for good after 5 s$/],
   ["swim:suspicionMult=1:unconfirmedMult=1", { loss: 0.7 }, /verdicts hit \d+ healthy robots$/],
   ["cyclon:rounds=9", {}, "The overlay connects all 10 robots, with"],
   ["cyclon:rounds=9", CRASH, /all 6 running robots, but .* \d+ links to robots that are down$/],

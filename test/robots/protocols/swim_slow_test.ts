@@ -13,7 +13,7 @@ import { runs } from "../../support/runs.ts";
 interface Step {
   readonly kind: string;
   readonly atMs: number;
-  readonly robot: number;
+  readonly robot?: string;
   readonly name?: string;
   readonly data?: string;
 }
@@ -43,7 +43,7 @@ async function trace(options: string, protocol = "swim") {
     .map((step) => ({
       ...step,
       ...(JSON.parse(step.data ?? '{"updates":[]}') as Data),
-      robot: step.robot + 1,
+      robot: Number(step.robot?.slice(1)),
     }));
   return { ...observation!, ending: ending.kind, steps };
 }
@@ -183,6 +183,36 @@ test("does not count the suspicions of robots that restart as false", async () =
   ]);
 });
 
+test.each([1, 50])(
+  "counts false verdicts against robots that have restarted if it observes every %i rounds",
+  async (step) => {
+    const cut = { kind: "power-cut", everyMs: 300, downMs: 100, untilMs: 600 };
+    const { values } = await trace(
+      faults(cut, { kind: "loss", rate: 0.5, afterMs: 10_000 }),
+      `swim:suspicionMult=1:unconfirmedMult=1:observeEvery=${step}`,
+    );
+    expect(values["false_verdicts"]).toBeGreaterThan(4);
+  },
+);
+
+test.each([1, 300])(
+  "counts neither a crash nor a false verdict for a long outage if it observes every %i rounds",
+  async (step) => {
+    const outage = { kind: "crash", robots: ["r1"], everyMs: 1000, untilMs: 2000, downMs: 20_000 };
+    const { steps, ending, curve } = await trace(faults(outage), `swim:observeEvery=${step}`);
+    expect(steps.some(({ updates }) => updates.some(({ status }) => status === 2))).toBe(true);
+    expect([ending, curve.at(-1)!.round]).toEqual(["measured", 600]);
+    expect(curve.filter(({ values }) => "detected" in values || values["false_verdicts"])).toEqual(
+      [],
+    );
+  },
+);
+
+test("does not count a restarting robot among the crashed ones", async () => {
+  const { answer } = await trace("--robots 30 --crash 0.1 --kill-every 200ms", "swim:rounds=100");
+  expect(answer).toMatch(/ of 26 running robots had declared the 3 crashed robots dead/);
+});
+
 test("declares living robots dead across a partition, and probes them again after it heals", async () => {
   const rule = { kind: "partition", groups: [["r1", "r2", "r3", "r4", "r5"]], untilMs: 40_000 };
   const { values, steps } = await trace(faults(rule), "swim:rounds=900");
@@ -194,7 +224,7 @@ test("declares living robots dead across a partition, and probes them again afte
 
 test.each([
   ["--robots 1", "measured", /--crash/],
-  ["--kill-every 1s", "measured", /long enough/],
+  ["--kill-every 1s", "measured", /no robot has crashed for good/],
   ["--robots 2 --crash 0.5", "measured", /^$/],
   ["--topology ring --crash 0.1", "measured", /^$/],
   [
@@ -202,11 +232,12 @@ test.each([
     "timed-out",
     /sparse/,
   ],
-  ["--crash 0.1 --gossip-interval 2s", "measured", /--gossip-interval is at most 200ms/],
+  ["--crash 0.1 --gossip-interval 2s", "measured", /--gossip-interval of at most 200ms/],
 ])("accuses no living robot with %s, and ends as %s", async (options, kind, note) => {
-  const { ending, notes, values } = await trace(options);
+  const { ending, notes, advice, values } = await trace(options);
   expect([ending, values["false_suspicions"]]).toEqual([kind, 0]);
-  expect(notes.join()).toMatch(note);
+  expect(notes.join() + (advice ?? "")).toMatch(note);
+  expect(notes.join()).not.toContain("--");
 });
 
 test("gives the same curve as a user's file", async () => {
