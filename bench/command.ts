@@ -11,7 +11,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { RunResult } from "../coordinator/results/run_result.ts";
+import type { RunResult } from "../results/run_result.ts";
 import type { CombinationSummary, ExperimentSummary } from "../lab/charts/summary.ts";
 
 export const CLI = join(import.meta.dirname, "../bin/hearsay.mjs");

@@ -8,7 +8,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import type { RunResult } from "../coordinator/results/run_result.ts";
+import type { RunResult } from "../results/run_result.ts";
 import type { HearsayEvent } from "../lib/events.ts";
 import { close, connect, whenReady } from "../redis/connect.ts";
 import { EventReader } from "../robots/redis/event_stream.ts";

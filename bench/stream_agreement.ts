@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import type { RunResult } from "../coordinator/results/run_result.ts";
+import type { RunResult } from "../results/run_result.ts";
 import { simulate } from "../lab/simulator/simulate.ts";
 import { planSimulation } from "../lab/sweep/plan.ts";
 import { formatDuration, pluralize } from "../lib/format.ts";

@@ -21,7 +21,9 @@ import { closeRun, writeResults } from "./lifecycle/teardown.ts";
 import { Termination } from "./lifecycle/termination.ts";
 import { metricsText } from "./page/metrics.ts";
 import { explainInfeasibility } from "./progress/feasibility.ts";
-import type { RunOutcome } from "./terminal/run_view.ts";
+import type { RunOutcome } from "../results/run_summary.ts";
+import { caveatsOf, caveatText } from "../results/verdict.ts";
+import { setupOf } from "./results/run_facts.ts";
 
 /**
  * Executes the phases of one run in order. Call {@linkcode Run.prepare}, then
@@ -85,10 +87,12 @@ export class Run {
     return this.#attempt && metricsText(this.#attempt.monitor.tally, this.#termination.isOver);
   }
 
-  /** Why no robot can win with the run's settings and latest faults, if that is the case. */
-  get infeasibility(): string | undefined {
-    const config = this.#attempt?.context.config;
-    return config && explainInfeasibility(config, this.faults, this.#inputs.options.killEveryMs);
+  /** Warnings that follow from the run's settings and its latest faults. */
+  get warnings(): string[] {
+    const { config } = this.#attempt!.context;
+    const infeasibility = explainInfeasibility(config, this.faults, config.killEveryMs);
+    const caveats = caveatsOf({ setup: setupOf(config, this.faults) }).map(caveatText);
+    return infeasibility === undefined ? caveats : [...caveats, infeasibility];
   }
 
   /** Ends the run early, unless it has already ended. */

@@ -16,6 +16,7 @@
  */
 export { InvalidTypeError, InvalidValueError } from "../lib/errors.ts";
 export type { FaultPlan } from "../lib/faults/plan.ts";
+export type { Caveat, RunVerdict } from "../lib/gossip/result.ts";
 export type { Violation } from "../lib/simulation/outcome.ts";
 export {
   checkProtocol,

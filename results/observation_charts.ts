@@ -5,12 +5,13 @@
  *
  * @module
  */
-import { formatDuration, formatThousands, pluralize } from "../lib/format.ts";
+import { capitalize, formatDuration, formatThousands, pluralize } from "../lib/format.ts";
 import { formatObserved } from "../lib/gossip/observation.ts";
 import { axisFraction, extent, fittedAxis, valueAxis } from "../ui/web/axis.ts";
 import type { CurveSketch } from "./curve_sketch.ts";
 import { type Html, html } from "../ui/web/html.ts";
 import { niceStep } from "../ui/web/nice_step.ts";
+import type { SummaryRow } from "./rows.ts";
 
 // Lengths are in the units of the chart's view box, which are pixels on a phone.
 const WIDTH = 320;
@@ -27,11 +28,7 @@ const ROUND_LABEL = "round";
  *
  * @param previous The curves of another run, which are drawn on the same axes.
  */
-export function observationCharts(
-  sketch: CurveSketch,
-  notes: readonly string[] = [],
-  previous?: CurveSketch,
-): Html {
+export function observationCharts(sketch: CurveSketch, previous?: CurveSketch): Html {
   const { last, names, markedCount } = sketch;
   if (last === undefined) return html`<p class="hint">No round has been observed.</p>`;
   const { round, timeMs, robotsUp, missingReports } = last;
@@ -44,8 +41,15 @@ export function observationCharts(
       ${names.size === 0 && "The observer has returned no numbers."}
       ${markedCount > 0 && html`<mark>Reports were missing in ${pluralize(markedCount, "shaded round")}${including}.</mark>`}
     </p>
-    <div class="curves">${[...names].map((name) => chart(sketch, name, previous))}</div>
-    ${notes.map((note) => html`<p>Note: ${note}</p>`)}`;
+    <div class="curves">${[...names].map((name) => chart(sketch, name, previous))}</div>`;
+}
+
+/** Renders the rows of a summary as sentences. */
+export function rowElements(rows: readonly SummaryRow[]): Html[] {
+  return rows.map(
+    ([label, phrases]) =>
+      html`<p data-row="${label}">${capitalize(label)}: ${phrases.join("; ")}.</p>`,
+  );
 }
 
 /** Draws the delivered fraction against a word's age, given the age at which it reached each percent. */

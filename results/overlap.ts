@@ -5,14 +5,14 @@
  * @module
  */
 import { FaultInjector } from "../lib/faults/fault_injector.ts";
-import type { FaultPlan, RuleKind } from "../lib/faults/plan.ts";
+import type { RuleKind } from "../lib/faults/plan.ts";
 import { formatDuration } from "../lib/format.ts";
-import type { WordStream } from "../lib/gossip/deliveries.ts";
-import { linkLatency, type NetworkSettings, transmissionMs } from "../lib/gossip/network.ts";
+import { linkLatency, transmissionMs } from "../lib/gossip/network.ts";
 import { robotName } from "../lib/ids.ts";
 import { randomBelow, seededRandom } from "../lib/random.ts";
 import { encodedBytesOf } from "../robots/secret/flow_control.ts";
-import { type ProtocolChoice, underlyingBuiltIn } from "../robots/protocols/choice.ts";
+import { underlyingBuiltIn } from "../robots/protocols/choice.ts";
+import type { RunSetup } from "./facts.ts";
 
 /**
  * Each late reply adds a push, and the residue is e to the power of minus the pushes per robot. A
@@ -30,17 +30,7 @@ const DELAY_KINDS: readonly RuleKind[] = ["delay", "reorder", "exponential-delay
  * Warns if rumor's robots push a word again before the reply to their last push has arrived. It
  * samples round trips between random robots, under the delays that apply when the first word appears.
  */
-export function describeOverlap(run: {
-  readonly protocol: ProtocolChoice;
-  readonly robots: number;
-  readonly gossipMs: number;
-  readonly plan: FaultPlan;
-  readonly stream?: WordStream | undefined;
-  readonly network?: NetworkSettings | undefined;
-  readonly words: number;
-  /** The size of a word, if it is large enough to matter. */
-  readonly wordBytes?: number | undefined;
-}): string | undefined {
+export function describeOverlap(run: RunSetup): string | undefined {
   const { protocol, robots, gossipMs, plan, stream, network, words, wordBytes = 0 } = run;
   if (underlyingBuiltIn(protocol) !== "rumor" || robots < 2) return undefined;
   // The seed is fixed, so that all runs of an experiment share one warning.
@@ -72,5 +62,5 @@ export function describeOverlap(run: {
     if (uploadMs + roundTripMs >= gossipMs) lateCount += 1;
   }
   if (lateCount < LATE_FRACTION_MIN * SAMPLE_COUNT) return undefined;
-  return `exchanges overlap, because about ${Math.round((100 * lateCount) / SAMPLE_COUNT)}% of the round trips take ${formatDuration(gossipMs)} or longer, so rumor sends more and misses fewer robots than in its paper's model; raise --gossip-interval above the round trip`;
+  return `exchanges overlap, because about ${Math.round((100 * lateCount) / SAMPLE_COUNT)}% of the round trips take ${formatDuration(gossipMs)} or longer, so rumor sends more and misses fewer robots than in its paper's model`;
 }

@@ -5,14 +5,8 @@
  * @module
  */
 import { pack, runElements } from "../ui/web/packed_data.ts";
-import {
-  describeCosts,
-  describeObservedCosts,
-  describeResidue,
-  measurementTable,
-} from "../lib/gossip/measurements.ts";
+import { describeResidue, measurementTable } from "../lib/gossip/measurements.ts";
 import { TRACED_WORDS_MAX } from "../lib/knowledge.ts";
-import { formatCountsByName } from "../ui/web/client/messages.ts";
 import type { ReportWords } from "../ui/web/client/panel_data.ts";
 import {
   describeSetup,
@@ -25,13 +19,15 @@ import { html, type Html } from "../ui/web/html.ts";
 import { loadPageScript } from "../ui/web/page_script.ts";
 import { dataElement, type PageKind, renderDocument } from "../ui/web/page.ts";
 import { MESSAGES, playerElements, SECRET, STATUS } from "../ui/web/player_markup.ts";
-import { describeDeclaredSizes, type GossipResult } from "../lib/gossip/result.ts";
-import { capitalize, formatThousands } from "../lib/format.ts";
+import type { RunVerdict } from "../lib/gossip/result.ts";
+import { formatThousands } from "../lib/format.ts";
 import { CurveSketch } from "./curve_sketch.ts";
-import { coverageByAgeChart, observationCharts } from "./observation_charts.ts";
+import { coverageByAgeChart, observationCharts, rowElements } from "./observation_charts.ts";
 import { formatObserved, type RunObservation } from "../lib/gossip/observation.ts";
-import { type DeliveryMeasurements, describeDeliveries } from "../lib/gossip/deliveries.ts";
-import { describeCongestion } from "../lib/gossip/network.ts";
+import type { DeliveryMeasurements } from "../lib/gossip/deliveries.ts";
+import type { RunFacts } from "./facts.ts";
+import { summaryRows } from "./rows.ts";
+import { caveatRows } from "./verdict.ts";
 
 /** With more robots than this, the ring alone no longer shows who knows how much. */
 const SMALL_RUN_ROBOTS_MAX = 100;
@@ -39,17 +35,10 @@ const SMALL_RUN_ROBOTS_MAX = 100;
 export interface ReportContent {
   readonly kind: PageKind;
   readonly title: string;
-  readonly isGood: boolean;
-  /** One-sentence summary of the result. */
-  readonly verdict: string;
-  /** Additional notes, such as invariant violations. If the run failed, the first one says why. */
+  readonly facts: RunFacts & Required<Pick<RunFacts, "setup">>;
+  readonly verdict: RunVerdict;
+  /** Sentences about the replay and the commands on this page. */
   readonly remarks: readonly string[];
-  /** Absent if a simulation threw an exception. */
-  readonly result: GossipResult | undefined;
-  readonly settings: {
-    readonly robots: number;
-    readonly protocol: { readonly promisesConvergence: boolean };
-  };
   /** The figures that only this kind of run has. */
   readonly figures: readonly (readonly [name: string, value: string])[];
   /** Descriptions of the hosts that ran the robots of a real run. */
@@ -71,17 +60,15 @@ export interface ReportContent {
 }
 
 export async function reportPage(report: ReportContent): Promise<string> {
-  const { kind, title, isGood, verdict, remarks, result, command, metadata, blocks, words } =
-    report;
+  const { kind, title, facts, verdict, remarks, command, metadata, blocks, words } = report;
+  const { result } = facts;
   // Of groups, only the knowledge of the secret is recorded.
   const hasReplay = words !== undefined || metadata.groupSizes === undefined;
   const showsDistribution = metadata.nodes.length > SMALL_RUN_ROBOTS_MAX;
-  const names = formatCountsByName(Object.entries(result?.messagesByName ?? {}));
-  const congestion = describeCongestion(result?.uploads);
-  const sizes = result && describeDeclaredSizes(result);
-  // Only the cause of a failure precedes the picture, which many remarks would push off the screen.
-  const paragraphs = remarks.map((remark) => html`<p>${remark}</p>`);
-  const cause = isGood ? undefined : paragraphs.shift();
+  // Only the cause of a failure precedes the picture, which many caveats would push off the screen.
+  const paragraphs = rowElements(caveatRows(verdict).map(([label, text]) => [label, [text]]));
+  const cause = verdict.status === "passed" ? undefined : paragraphs.shift();
+  const rows = rowElements(summaryRows(facts, verdict));
   const data = [
     dataElement('id="metadata"', pack({ ...metadata, showsDistribution })),
     ...(words ? [dataElement('id="words"', pack(words))] : []),
@@ -89,30 +76,28 @@ export async function reportPage(report: ReportContent): Promise<string> {
   for (const block of blocks) data.push(...runElements(block));
   return renderDocument({
     kind,
-    title: `${verdict} · ${title}`,
+    title: `${verdict.answer} · ${title}`,
     ...(hasReplay && {
       script: await loadPageScript(new URL("../ui/web/client/report.ts", import.meta.url)),
       data,
     }),
     main: html`<main class="report">
-      <h1 class="${isGood ? "" : "failed"}">${verdict}</h1>
+      <h1 class="${verdict.status}">${verdict.answer}</h1>
       <p class="hint">
         <span id="title">${title}</span> <span id="setup">${describeSetup(metadata)}</span>
       </p>
       ${result?.observation && lastValuesElement(result.observation)} ${cause}
-      ${congestion && html`<p id="congestion">Warning: ${congestion}.</p>`}
       <div id="picture">
         ${hasReplay && playerElements(metadata)}
         ${result?.observation && observationElements(result.observation)}
-        ${result?.deliveries ? deliveryElements(result.deliveries) : ""} ${paragraphs}
+        ${result?.deliveries ? deliveryElements(result.deliveries, rows) : ""} ${paragraphs}
+        ${remarks.map((remark) => html`<p>${remark}</p>`)}
         ${words && !metadata.groupSizes && html`<nav><a href="#follow">How did a ${unitOf(metadata)} reach a robot, and why so late?</a></nav>`}
         ${hasReplay ? STATUS : html`<p class="hint">${describeCounting(metadata)}, so this report has no replay of the messages.</p>`}
       </div>
       ${words && metadata.groupSizes && groupedSecretElements(metadata)}
       <h2>Measurements</h2>
-      ${figuresList(report)} ${measurementElements(report)} ${totalCostElements(report)}
-      ${sizes && html`<p id="sizes">Sizes were ${sizes}.</p>`}
-      ${names !== "" && html`<p id="messages-by-name">Messages by name: ${names}.</p>`}
+      ${figuresList(report)} ${measurementElements(report)} ${!result?.deliveries && rows}
       <h2>Reproduce this run</h2>
       ${report.hosts ? html`<p id="hosts">Hosts: ${report.hosts.join(", ") || "none"}.</p>` : ""}
       <p id="network">Network: ${report.network}.</p>
@@ -142,26 +127,15 @@ function lastValuesElement({ names, curve }: RunObservation): Html {
 
 function observationElements(observation: RunObservation): Html {
   return html`<section id="observation" aria-label="Observed values">
-    ${observationCharts(new CurveSketch(observation), observation.notes)}
+    ${observationCharts(new CurveSketch(observation))}
   </section>`;
 }
 
-function deliveryElements(deliveries: DeliveryMeasurements): Html {
-  const sentences = describeDeliveries(deliveries).map(
-    ([label, text]) => html`<p>${capitalize(label)}: ${text}.</p>`,
-  );
+function deliveryElements(deliveries: DeliveryMeasurements, rows: readonly Html[]): Html {
   return html`<section id="deliveries" class="curves" aria-label="Deliveries">
     ${coverageByAgeChart(deliveries.coverageMs)}
-    <div>${sentences}</div>
+    <div>${rows}</div>
   </section>`;
-}
-
-/** Returns the costs of a run that has no table of measurements. */
-function totalCostElements({ result, settings }: ReportContent): Html {
-  const measured = result?.observation ?? result?.deliveries;
-  if (!measured?.totals || result?.measurements) return html``;
-  const noun = measured.survivors < settings.robots ? "survivor" : "robot";
-  return html`<p id="costs">Cost per ${noun}: ${describeObservedCosts(measured.totals)}.</p>`;
 }
 
 function describeCounting({ isReported }: RunMetadata): string {
@@ -170,31 +144,33 @@ function describeCounting({ isReported }: RunMetadata): string {
     : "A simulation of this size records only counts";
 }
 
-function measurementElements({ result, settings: { robots, protocol } }: ReportContent): Html {
-  if (!result?.measurements) return html``;
-  const { measurements, hasStopped } = result;
+function measurementElements({
+  facts: {
+    result,
+    setup: { robots },
+  },
+}: ReportContent): Html {
+  const { measurements } = result ?? {};
+  if (!measurements) return html``;
   const noun = measurements.survivors < robots ? "survivor" : "robot";
   const [titles, ...rows] = measurementTable(measurements);
   return html`<div class="wide" tabindex="0">
-      <table id="measurements">
-        <caption>
-          Coverage: ${describeResidue(measurements, robots)}. Each row shows the totals per ${noun}
-          when that percentage had it.
-        </caption>
-        <tr>
-          ${titles!.map((title) => html`<th>${title}</th>`)}
-        </tr>
-        ${rows.map(
-          (row) =>
-            html`<tr>
-              ${row.map((cell) => html`<td>${cell}</td>`)}
-            </tr>`,
-        )}
-      </table>
-    </div>
-    <p id="costs">
-      Cost per ${noun}: ${describeCosts(measurements, { ...protocol, hasStopped })}.
-    </p>`;
+    <table id="measurements">
+      <caption>
+        Coverage: ${describeResidue(measurements, robots)}. Each row shows the totals per ${noun}
+        when that percentage had it.
+      </caption>
+      <tr>
+        ${titles!.map((title) => html`<th>${title}</th>`)}
+      </tr>
+      ${rows.map(
+        (row) =>
+          html`<tr>
+            ${row.map((cell) => html`<td>${cell}</td>`)}
+          </tr>`,
+      )}
+    </table>
+  </div>`;
 }
 
 function simulationElements({ simulation }: ReportContent): Html {
@@ -264,12 +240,11 @@ function wordElements(metadata: RunMetadata, { secret }: ReportWords): Html {
   </section>`;
 }
 
-function figuresList({ figures, result, settings, words }: ReportContent): Html {
+function figuresList({ figures, facts: { result, setup }, words }: ReportContent): Html {
   const survivors =
-    (result?.observation ?? result?.deliveries ?? result?.measurements)?.survivors ??
-    settings.robots;
+    (result?.observation ?? result?.deliveries ?? result?.measurements)?.survivors ?? setup.robots;
   const counts = result && [
-    ...(survivors < settings.robots ? [["survivors", formatThousands(survivors)]] : []),
+    ...(survivors < setup.robots ? [["survivors", formatThousands(survivors)]] : []),
     ["messages sent", formatThousands(result.messages.sent)],
     ...(words ? [["payload messages", formatThousands(result.payloadMessages)]] : []),
   ];

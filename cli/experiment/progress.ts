@@ -10,19 +10,18 @@ import { canRedraw } from "../../ui/terminal/terminal.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { isObserved } from "../../lab/experiment/combination.ts";
 import type { RowJournal } from "../../lab/experiment/journal.ts";
-import { type ExperimentRow, failureKey, type RunBatch } from "../../lab/experiment/rows.ts";
+import { type ExperimentRow, type RunBatch } from "../../lab/experiment/rows.ts";
 import type { BatchProgress, RunSource } from "../../lab/experiment/runner.ts";
 import type { QueueStatus } from "../../lab/queue/queue_runner.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
+import { hasValues } from "../../lab/charts/summary.ts";
+import type { RunVerdict } from "../../lib/gossip/result.ts";
 
 /** How often the progress is shown on a terminal. */
 const REDRAW_INTERVAL_MS = 200;
 
 /** How far a run may exceed twice its expected time before the estimate is withdrawn. */
 const OVERRUN_MS = 2000;
-
-/** Number of different failures that are reported while the experiment is still running. */
-const FAILURE_NOTICES_MAX = 5;
 
 /** Time without a worker after which a notice says so. A running worker joins within two seconds. */
 const NO_WORKER_NOTICE_MS = 4000;
@@ -56,7 +55,7 @@ export class ExperimentProgress implements BatchProgress {
     readonly startMs: number;
     readonly source: RunSource;
   }>();
-  readonly #failureKeys = new Set<string>();
+  readonly #failureCodes = new Set<string>();
   readonly #runner: RunnerState;
   readonly #noun: string;
   readonly #total: number;
@@ -85,13 +84,13 @@ export class ExperimentProgress implements BatchProgress {
     const run = { times: this.#times.get(batch)!, startMs: performance.now(), source };
     // A queued run starts later, when a worker takes it.
     if (!this.#runner.status) this.#running.add(run);
-    return ({ status, notes }, durationMs = performance.now() - run.startMs) => {
+    return ({ status, notes, verdict }, durationMs = performance.now() - run.startMs) => {
       this.#running.delete(run);
       run.times.left -= 1;
       run.times.finished += 1;
       run.times.finishedMs += durationMs;
       this.#done += 1;
-      if (status === "failed") this.#onFailure(batch, notes[0]!);
+      if (!hasValues(status)) this.#onFailure(batch, verdict!, notes[0]!);
     };
   }
 
@@ -101,15 +100,17 @@ export class ExperimentProgress implements BatchProgress {
     this.#view.close();
   }
 
-  /** Reports a new reason at once, so that the user need not wait for every run to fail. */
-  #onFailure({ mode, combination }: RunBatch, reason: string): void {
+  /** Reports a new cause at once, so that the user need not wait for every run to fail. */
+  #onFailure({ mode, combination }: RunBatch, verdict: RunVerdict, reason: string): void {
     this.#failures += 1;
     // Unless a run succeeds, `firstRunsCheck` is about to end the experiment with this error.
     if (mode === "simulated" && isObserved(combination) && this.#failures === this.#done) return;
-    const key = failureKey(reason);
-    if (this.#failureKeys.has(key) || this.#failureKeys.size === FAILURE_NOTICES_MAX) return;
-    this.#failureKeys.add(key);
-    this.#notify(`a ${this.#noun} failed: ${reason}`);
+    const { code } = verdict.caveats[0]!;
+    if (this.#failureCodes.has(code)) return;
+    this.#failureCodes.add(code);
+    this.#notify(
+      `a ${this.#noun} ${verdict.status === "failed" ? "failed" : "is inconclusive"}: ${reason}`,
+    );
   }
 
   #notify(message: string): void {

@@ -46,13 +46,10 @@ import { outlastOutage } from "../../redis/errors.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
 import {
   DEFAULT_PROTOCOL,
-  describeShortWarmUp,
   explainNoWinner,
   formatProtocol,
   hasWinner,
 } from "../../robots/protocols/choice.ts";
-import { describeOverlap } from "../../results/overlap.ts";
-import { splitSecret } from "../../coordinator/lifecycle/shares.ts";
 import { planRun, type LaunchOptions } from "../../coordinator/settings/plan.ts";
 import { addSettingOptions } from "../shared/setting_options.ts";
 import { variableOf } from "../variables.ts";
@@ -167,7 +164,8 @@ The variable HEARSAY_SOME_NAME sets --some-name, except for --watch, --control,
 --bind and --health-bind.
 Exit codes: 0 one robot wrote the correct secret, an observed run or a stream
 was measured to its end, or you ended a run with --control; 1 failure;
-2 unusable arguments or input; 130 interrupted; 143 terminated.`,
+2 unusable arguments or input; 3 the measurement is inconclusive;
+130 interrupted; 143 terminated.`,
     )
     .hook("preAction", readSwitchVariables)
     .action(perform);
@@ -325,16 +323,6 @@ function announceFaults(display: RunDisplay, options: RunOptions): void {
   display.note(
     isDemonstration ? `demonstration faults: ${list} (--loss 0 turns them off)` : `faults: ${list}`,
   );
-  const shortWarmUp = describeShortWarmUp(options);
-  if (shortWarmUp !== undefined) display.note(`warning: ${shortWarmUp}`);
-  const words = splitSecret(options).length;
-  const overlap = describeOverlap({
-    ...options,
-    plan: faults,
-    words,
-    wordBytes: options.secret.length / words,
-  });
-  if (overlap !== undefined) display.note(`warning: ${overlap}`);
   // Unlike in a simulation, this is not an error, because more robots may join.
   const unknown = findUnknownRobot(robotsInPlan(faults), robots);
   if (unknown !== undefined)

@@ -4,9 +4,14 @@
  * @module
  */
 import { pieceName } from "../../lib/knowledge.ts";
-import { describeObservedAnswer } from "../../lib/gossip/answer.ts";
-import { describeStream, type WordStream } from "../../lib/gossip/deliveries.ts";
-import { describeLoss, describeStreamResult } from "../../coordinator/results/run_result.ts";
+import {
+  describeDeliveries,
+  describeStream,
+  type WordStream,
+} from "../../lib/gossip/deliveries.ts";
+import { describeLoss } from "../../results/run_result.ts";
+import { caveatRows, STATUS_STYLES } from "../../results/verdict.ts";
+import type { RunVerdict } from "../../lib/gossip/result.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import type { Command } from "commander";
 import {
@@ -62,8 +67,12 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
   }
   printText(`${describeStatus(status, process.stdout).join("\n")}\n`);
   if (access?.cliCommand) printText(`\ninspect Redis with: ${access.cliCommand}\n`);
-  for (const warning of [...status.startErrors, ...warningsOf(status)])
-    printNotice(`warning: ${warning}`);
+  const { caveats, observation, startErrors } = status;
+  const rows = caveats
+    ? caveatRows(status as RunVerdict)
+    : [...startErrors, ...warningsOf(status)].map((text) => ["warning", text]);
+  for (const note of caveats ? [] : (observation?.notes ?? [])) rows.push(["note", note]);
+  for (const parts of rows) printNotice(printable(parts.join(": ")));
 }
 
 /**
@@ -98,13 +107,16 @@ const STATE_STYLES: Readonly<Record<RobotStatus["state"], TextStyle>> = {
 /** Formats a run's status as lines of text. Uses color if `stream` is a terminal. */
 function describeStatus(status: RunStatus, stream: Output): string[] {
   const ended = hasEnded(status.state);
-  const { config, observation, declaredSizes, ending } = status;
+  const { config, observation, declaredSizes, answer } = status;
   const unit = hasWords(config) ? pieceName(config) : undefined;
   const rows = status.processes.map((robot) =>
     row(robot, ended || robot.state === "crashed", unit !== undefined),
   );
   return [
     `run         ${styled("bold", status.run, stream)}, ${printable(stateText(status))}`,
+    ...(answer === undefined
+      ? []
+      : [`answer      ${styled(STATUS_STYLES[status.status!], printable(answer), stream)}`]),
     ...status.lostAttempts
       .slice(-1)
       .map(
@@ -114,9 +126,6 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
       .map(printable),
     ...(status.needsCoordinator ? [`coordinator ${coordinatorText(status, stream)}`] : []),
     ...[
-      ...(observation?.answer && ending && ending.kind !== "failed"
-        ? [`answer      ${describeObservedAnswer(ending, observation)}`]
-        : []),
       `config      ${configText(status)}`,
       ...(observation ? [`progress    ${describeRound(config, observation.curve.at(-1))}`] : []),
       ...(unit
@@ -141,7 +150,7 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
 function streamLines(status: RunStatus, stream: WordStream): string[] {
   return [
     `stream      ${describeStream(stream, status.config.secret.wordCount)}`,
-    ...(hasEnded(status.state) ? describeStreamResult(status) : []).map(
+    ...(status.deliveries ? describeDeliveries(status.deliveries) : []).map(
       ([label, text]) => `${label.padEnd(12)}${text}`,
     ),
   ];
@@ -153,11 +162,7 @@ function describeObservation(observation: RunObservation, stream: Output): strin
     glyphs: glyphsOf(env),
     columns: columnsOf(stream),
   });
-  return [
-    ...lines.map((line) => renderLine(line, hasColor(stream, env))),
-    ...observation.notes.map((note) => `note: ${printable(note)}`),
-    "",
-  ];
+  return [...lines.map((line) => renderLine(line, hasColor(stream, env))), ""];
 }
 
 function coordinatorText({ coordinator }: RunStatus, stream: Output): string {
@@ -225,20 +230,9 @@ function stateText(status: RunStatus): string {
     startedAtMs === null
       ? "before gossip started"
       : `started ${formatDuration(Math.max(0, monotonicNowMs() - startedAtMs))} ago`;
-  switch (ending?.kind) {
-    case undefined:
-    case "won":
-      return `${state}, ${since}`;
-    case "measured":
-    case "stopped":
-      return `${ending.reason}, ${since}`;
-    case "died-out":
-    case "timed-out":
-    case "failed":
-      return `failed (${ending.reason}), ${since}`;
-    default:
-      return ending satisfies never;
-  }
+  if (ending === null || ending.kind === "won") return `${state}, ${since}`;
+  const hasFailed = state === "failed" && status.status !== "inconclusive";
+  return `${hasFailed ? `failed (${ending.reason})` : ending.reason}, ${since}`;
 }
 
 function configText({

@@ -13,7 +13,7 @@ import {
   type ObservedRound,
 } from "../../lib/gossip/observation.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import type { Tally } from "../../lib/simulation/tally.ts";
+import type { GossipTally } from "../../results/gossip_tally.ts";
 import { renderLine } from "../../ui/terminal/line.ts";
 import { observationLines } from "../../results/observation_lines.ts";
 import { table } from "../../ui/terminal/table.ts";
@@ -21,7 +21,10 @@ import { glyphsOf, hasColor, type Output } from "../../ui/terminal/terminal.ts";
 import { columnsOf, printNotice } from "../../ui/terminal/wrap.ts";
 
 /** Returns a table with the curves of one run, or with the final values of several. */
-export function observedTable({ runs, totals: { observation } }: Tally, stream: Output): string[] {
+export function observedTable(
+  { runs, totals: { observation } }: GossipTally,
+  stream: Output,
+): string[] {
   if (observation === undefined || observation.names.length === 0) return [];
   if (runs === 1) return curveTable(observation.curve, stream, observation.names);
   const rows = observation.names.map((name) => {
@@ -51,7 +54,7 @@ export function curveTable(
 }
 
 /** Writes the curve of a single run, as far as it has got. @throws UserError if that fails. */
-export function saveCurve({ tally, interrupted }: SweepResult, path: string): void {
+export function saveCurve({ tally, interrupted }: SweepResult<GossipTally>, path: string): void {
   const curve = interrupted?.curve ?? [];
   const observation = tally.totals.observation ?? { names: namesOf(curve), curve };
   if (observation.curve.length === 0)

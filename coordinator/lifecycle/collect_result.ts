@@ -10,7 +10,7 @@ import { sha256, writeAtomically } from "../../lib/storage/write_atomically.ts";
 import { RESULT_TTL_MS } from "../../robots/redis/keys.ts";
 import { RESULT_FILE } from "../../robots/redis/result_directory.ts";
 import { ignoreOutage } from "../../redis/errors.ts";
-import type { CollectedResult } from "../results/run_result.ts";
+import type { CollectedResult } from "../results/run_facts.ts";
 import type { WrittenFile } from "../progress/run_tally.ts";
 import type { RunContext } from "./setup.ts";
 
@@ -31,7 +31,7 @@ export async function collectResult(
   } = context;
   const problems: string[] = [];
   const warnings: string[] = [];
-  // `problemsOf` reports a winner with the wrong digest.
+  // `factsOf` reports a winner with the wrong digest.
   if (written.sha256 !== secret.sha256) return { problems, warnings };
   const own = join(directory.path, RESULT_FILE);
   const verified = (bytes: Uint8Array | undefined): Uint8Array | undefined =>

@@ -10,6 +10,7 @@ import type { LostAttempt, RunConfig, RunEnd } from "../../robots/redis/run_conf
 import { readRunIndex, removeDataKeys, removeRunKeys } from "../../robots/redis/run_keyspace.ts";
 import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import { encodeRunEnd } from "../../robots/redis/stored_json.ts";
+import type { RunVerdict } from "../../lib/gossip/result.ts";
 
 /**
  * Counts a heartbeat of the attempt ARGV[1], and returns who has the name. A count below ARGV[2]
@@ -52,7 +53,7 @@ if isActive(state) then redis.call('HSET', KEYS[1], 'state', 'lost', 'abandoned'
 
 const ACKNOWLEDGE_SCRIPT = `
 redis.call('UNLINK', KEYS[2])
-redis.call('HSET', KEYS[1], 'reported', 1)`;
+redis.call('HSET', KEYS[1], 'reported', 1, 'verdict', ARGV[1])`;
 
 /**
  * A coordinator's access to one attempt. As in Raft, each coordinator has a higher term than the one
@@ -142,8 +143,10 @@ export class CoordinatorStore extends RunStore {
   }
 
   /** Records that the outcome has been reported. Hosts then leave, and no coordinator attaches. */
-  async acknowledge(): Promise<void> {
-    if (!this.#isDeposed) await this.eval(ACKNOWLEDGE_SCRIPT, [this.keys.run, this.keys.result]);
+  async acknowledge(verdict?: RunVerdict): Promise<void> {
+    const keys = [this.keys.run, this.keys.result];
+    if (!this.#isDeposed)
+      await this.eval(ACKNOWLEDGE_SCRIPT, keys, [JSON.stringify(verdict ?? null)]);
   }
 
   override async describe(): Promise<RunDescription | undefined> {

@@ -25,7 +25,7 @@ import type { UnfinishedRun } from "./attach.ts";
 import { CoordinatorStore } from "./coordinator_store.ts";
 import { LEASE_MS } from "../host/leases.ts";
 import { runDeadlineMs } from "../policy/run_deadline.ts";
-import { describeLoss } from "../results/run_result.ts";
+import { describeLoss } from "../../results/run_result.ts";
 import { eraseSecret, eraseWarning, expireSecret } from "../host/erase_secret.ts";
 import type { Termination } from "./termination.ts";
 import { LogFile } from "../results/log_file.ts";

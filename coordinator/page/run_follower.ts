@@ -3,9 +3,8 @@
  *
  * @module
  */
-import { describeObservedAnswer } from "../../lib/gossip/answer.ts";
 import { resolve } from "node:path";
-import { capitalize, pluralize } from "../../lib/format.ts";
+import { pluralize } from "../../lib/format.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { pageSecret } from "../../ui/recording/word_records.ts";
 import { retryFor, sleep } from "../../lib/platform/deadline.ts";
@@ -14,16 +13,14 @@ import { groupNames } from "../../robots/redis/robot_groups.ts";
 import { ignoreOutage } from "../../redis/errors.ts";
 import type { RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import { readGraph } from "../../robots/redis/stored_topology.ts";
-import type { RunEnd } from "../../robots/redis/run_config.ts";
 import type { TopologyMetadata } from "../../ui/web/client/run.ts";
 import { buildRealRunMetadata, topologyMetadata } from "../../ui/recording/run_metadata.ts";
 import type { LiveFeed } from "../../ui/web/live_feed.ts";
 import type { PageSecret } from "../../ui/web/client/panel_data.ts";
 import { Liveness } from "../progress/liveness.ts";
-import type { RunTally } from "../progress/run_tally.ts";
 import { LiveRun } from "./live_run.ts";
 import { RedisProbe } from "./redis_probe.ts";
-import { endingOf } from "../results/run_result.ts";
+import { endingOf, storedVerdict } from "../results/run_facts.ts";
 import { hasWinner } from "../../robots/protocols/choice.ts";
 
 const READ_MS = 100;
@@ -32,8 +29,7 @@ const READ_MS = 100;
 const PREVIEW_TIMEOUT_MS = 2000;
 
 /**
- * How long to wait for the robots' final events after the run ends. A timeout is needed because a
- * killed robot sends no final event.
+ * How long to wait for the verdict after the run ends. A coordinator that was killed stores none.
  */
 const FINAL_REPORTS_TIMEOUT_MS = 10_000;
 
@@ -104,20 +100,13 @@ export class RunFollower {
     const probe = new RedisProbe(redisUrl, store, started.config, feed, () =>
       this.#live?.onTicksPaused(),
     );
-    const runEnd = await this.#forwardEvents(secret);
+    const ended = await this.#forwardEvents(secret);
     await probe.close();
     const live = this.#live!;
-    if (runEnd === undefined) return live.close();
-    const { violations } = live.tally;
-    const end =
-      describeEnd(runEnd, live.tally) +
-      (violations === 0 ? "" : `, with ${pluralize(violations, "invariant violation")}`);
-    live.end(
-      directory === undefined
-        ? end
-        : `${end}; the full report is in ${resolve(directory, "report.html")}`,
-      endingOf(runEnd, live.tally),
-    );
+    if (ended === undefined) return live.close();
+    const verdict = storedVerdict(ended, live.tally);
+    const report = directory ? `; the full report is in ${resolve(directory, "report.html")}` : "";
+    live.end(verdict.answer + report, endingOf(ended.end!, live.tally), verdict);
   }
 
   /** Shows the run from its start. The end of a pause and time zero both move the start. */
@@ -146,15 +135,15 @@ export class RunFollower {
     this.#isPaused = isPaused;
   }
 
-  /** Forwards events until the run ends, and returns how. Returns `undefined` if the follower closes. */
-  async #forwardEvents(secret: PageSecret): Promise<RunEnd | undefined> {
+  /** Forwards events until the run ends, and describes it. Returns `undefined` if the follower closes. */
+  async #forwardEvents(secret: PageSecret): Promise<RunDescription | undefined> {
     const { signal } = this.#closing;
-    let end: RunEnd | undefined;
+    let description: RunDescription | undefined;
     for (let turn = 0; ; turn++) {
       await this.#read();
       const isWaiting = this.#earlyEvents !== undefined;
       if (turn % READS_PER_STATE_POLL > 0 && !signal.aborted && !isWaiting) continue;
-      const description = await this.#describe();
+      description = await this.#describe();
       if (
         isWaiting &&
         description &&
@@ -163,18 +152,21 @@ export class RunFollower {
         this.#show(description, secret);
       const verdict = description && (await this.#options.store.idle.verdict().catch(ignoreOutage));
       if (verdict !== undefined) this.#live!.onDieOut(verdict?.dieOut ?? null);
-      end = description?.end;
-      if (end) break;
+      if (description?.end) break;
       if (signal.aborted || this.#isSuperseded) return undefined;
       // The coordinator reports vanished robots too, but it may be dead itself.
       const events = await this.#liveness!.check().catch(ignoreOutage);
       for (const event of events ?? []) this.#live!.onEvent(event);
     }
     const endMs = performance.now() + FINAL_REPORTS_TIMEOUT_MS;
-    const hasRunningRobots = (): boolean =>
-      !signal.aborted && [...this.#live!.tally.robots.values()].some(({ stopped }) => !stopped);
-    while ((await this.#read()) > 0 || (hasRunningRobots() && performance.now() < endMs));
-    return end;
+    // The coordinator stores its verdict once it has read the robots' final events.
+    for (let isLast = false; !isLast;) {
+      isLast = description.isReported || signal.aborted || performance.now() >= endMs;
+      while ((await this.#read()) > 0 && (isLast || performance.now() < endMs));
+      const latest = await this.#describe();
+      if (latest?.end) description = latest;
+    }
+    return description;
   }
 
   /** Waits until the secret has been distributed. Returns `undefined` if there is nothing to show. */
@@ -205,28 +197,5 @@ export class RunFollower {
     for (const event of events) this.#live!.onEvent(event);
     this.#earlyEvents?.push(...events);
     return events.length;
-  }
-}
-
-function describeEnd(end: RunEnd, tally: RunTally): string {
-  const ending = endingOf(end, tally);
-  const { latest, curve = [] } = tally.observer ?? {};
-  if (latest?.answer !== undefined && ending.kind !== "failed")
-    return describeObservedAnswer(ending, { answer: latest.answer, curve });
-  switch (ending.kind) {
-    case "won":
-      return `${ending.winner} won`;
-    case "measured":
-      return capitalize(ending.reason);
-    case "died-out":
-    case "timed-out":
-    case "stopped":
-    case "failed":
-      if (end.cause === "protocol-error") return `The run ended because ${ending.reason}`;
-      if (!tally.hasWinner) return `The run ended: ${ending.reason}`;
-      if (tally.winner === undefined) return "The run ended without a winner";
-      return `${tally.winner} won${tally.written ? "" : " but did not write the file"}`;
-    default:
-      return ending satisfies never;
   }
 }

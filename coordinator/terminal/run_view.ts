@@ -7,7 +7,7 @@ import type { RobotId } from "../../lib/ids.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import type { RunTally } from "../progress/run_tally.ts";
 import type { RunConfig, RunState } from "../../robots/redis/run_config.ts";
-import type { RunResult } from "../results/run_result.ts";
+import type { RunOutcome } from "../../results/run_summary.ts";
 
 export interface RunView {
   readonly config: RunConfig;
@@ -54,33 +54,4 @@ export interface RunDisplay {
   update(view: RunView, events: readonly HearsayEvent[]): void;
   /** @param outcome The outcome whose summary is printed next, if any. */
   close(outcome?: RunOutcome): void;
-}
-
-export interface RunOutcome {
-  readonly result: RunResult;
-  /** Reasons why the run failed; empty on success. */
-  readonly problems: readonly string[];
-  /** Whether costs count until convergence, instead of until gossip stops. @default true */
-  readonly promisesConvergence?: boolean;
-  /** Whether the run has `--latency` or `--bandwidth`. @default false */
-  readonly hasGivenNetwork?: boolean;
-  /** Which of the run's faults were demonstration faults, if any. */
-  readonly demonstrationFaults?: "all" | "some" | undefined;
-  /** In a stream of words, a description of when they are published. */
-  readonly schedule?: string;
-  /** Whether the run failed because of a mistake in its protocol. @default false */
-  readonly hasProtocolError?: boolean;
-  readonly directory: string;
-  /** Whether report.html could not be written to `directory`. @default false */
-  readonly isReportMissing?: boolean;
-  /** Whether any robot ran on a host other than the coordinator's. */
-  readonly hasRemoteRobots: boolean;
-  /** A phrase for each fault that fired and is not in `result.messages`. @default none */
-  readonly processFaults?: readonly string[];
-  /** Number of the lost messages whose recipient had crashed for good. @default 0 */
-  readonly sentToCrashed?: number;
-  /** Descriptions of the fault rules that never fired. */
-  readonly neverFired: readonly string[];
-  /** Warnings that robots and hosts reported. */
-  readonly warnings: readonly string[];
 }

@@ -5,7 +5,7 @@
  * @module
  */
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
-import type { RunView, RunDisplay, RunOutcome } from "./run_view.ts";
+import type { RunView, RunDisplay } from "./run_view.ts";
 import { Cursor, type Signals } from "../../ui/terminal/cursor.ts";
 import { knownFraction } from "./footer.ts";
 import { frame } from "./frame.ts";
@@ -15,7 +15,7 @@ import { Painter } from "../../ui/terminal/painter.ts";
 import type { Terminal } from "../../ui/terminal/terminal.ts";
 import { plainText } from "../../ui/terminal/text.ts";
 import { WordRevealer } from "./secret_lines.ts";
-import { summaryHeight } from "./summary.ts";
+import { summaryHeight, type RunOutcome } from "../../results/run_summary.ts";
 import { Trail } from "./trail.ts";
 import { COLUMNS_DEFAULT, columnsOf, wrapLine } from "../../ui/terminal/wrap.ts";
 

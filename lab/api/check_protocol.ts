@@ -9,15 +9,13 @@ import { isFaultSetting } from "../../coordinator/settings/faults.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { formatThousands, pluralize } from "../../lib/format.ts";
-import { describeCongestion } from "../../lib/gossip/network.ts";
 import type { OptionRule } from "../../lib/options.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { Violation } from "../../lib/simulation/outcome.ts";
 import type { ShrunkScenario } from "../../lib/simulation/shrink.ts";
 import { cutShortRemark } from "../../lib/simulation/shrinking.ts";
-import type { Tally } from "../../lib/simulation/tally.ts";
-import { hasSpread, hasWinner } from "../../robots/protocols/choice.ts";
+import { hasSpread } from "../../robots/protocols/choice.ts";
 import { settingArguments } from "../../robots/settings.ts";
 import { shellCommand } from "../../ui/terminal/printable.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
@@ -33,8 +31,10 @@ import {
   toOptionError,
   toPath,
   toSettingValue,
-  withOptionNames,
 } from "./options.ts";
+import type { RunVerdict } from "../../lib/gossip/result.ts";
+import type { GossipTally } from "../../results/gossip_tally.ts";
+import { caveatText } from "../../results/verdict.ts";
 
 /** Options of {@linkcode checkProtocol}. */
 export interface ProtocolCheckOptions extends LabSettings, LabOptions {
@@ -53,7 +53,7 @@ export interface ProtocolCheckOptions extends LabSettings, LabOptions {
 }
 
 /** The result of a check in which every seed ran and passed. */
-export interface ProtocolCheckSummary {
+export interface ProtocolCheckSummary extends RunVerdict {
   /** Number of seeds. */
   readonly runs: number;
   /** Hash of all traces, which `hearsay sim` prints for the same options and number of words. */
@@ -95,10 +95,18 @@ export class ProtocolCheckError extends Error {
   readonly code: "ERR_PROTOCOL_VIOLATION" | "ERR_PROTOCOL_CRASHED" | "ERR_PROTOCOL_INCONCLUSIVE";
   /** The shrunk failure, if the code is `ERR_PROTOCOL_VIOLATION`. */
   readonly failure: ProtocolFailure | undefined;
+  /** The verdict on all seeds, unless the protocol has crashed. */
+  readonly verdict: RunVerdict | undefined;
 
   /** @internal */
-  constructor(code: ProtocolCheckError["code"], message: string, failure?: ProtocolFailure) {
-    super(withOptionNames(message));
+  constructor(
+    code: ProtocolCheckError["code"],
+    message: string,
+    verdict?: RunVerdict,
+    failure?: ProtocolFailure,
+  ) {
+    super(message);
+    this.verdict = verdict;
     this.code = code;
     this.failure = failure;
   }
@@ -161,33 +169,35 @@ async function checkPlannedRuns(
   if (out !== undefined) await checkOutput(out);
   const repeatCommand = (seed: string): string =>
     simCommand([...settingArguments({ ...plan.settings, seed }), ...(swarm ? ["--swarm"] : [])]);
-  const target = robotTarget(plan, repeatCommand);
+  const target = robotTarget(plan, repeatCommand, { purpose: "test", spell: OPTION_NAMES });
   const result = await checkSeeds(target, { seeds, jobs, shrink, signal, abortsAtOnce: true })
     .catch((error: unknown) => {
       if (!(error instanceof UserError)) throw error;
       throw new ProtocolCheckError("ERR_PROTOCOL_CRASHED", error.message);
     })
     .finally(() => signal.throwIfAborted());
-  const { tally, shrunk } = result;
+  const { shrunk } = result;
   if (shrunk === undefined) return summaryOf(plan.series.base, result);
   if (out !== undefined) await saveFailure(target, shrunk, out);
-  throw violationError(tally, shrunk, repeatCommand, { replay: out, shrink });
+  throw violationError(result, shrunk, repeatCommand, { replay: out, shrink });
 }
 
 /** @throws ProtocolCheckError if a sweep without a shrunk failure must still not count as a pass. */
 function summaryOf(
   base: RobotScenario,
-  { tally, died, inconclusive }: CheckedSweep<RobotScenario>,
+  { tally, verdict }: CheckedSweep<RobotScenario, GossipTally>,
 ): ProtocolCheckSummary {
-  const [first] = tally.found;
-  const problem = first
-    ? `seed ${first.seed} failed, but not when it ran again: ${violationText(first.violation)}`
-    : (died ?? inconclusive ?? whyPromiseIsUnchecked(base, tally));
-  if (problem !== undefined)
-    throw new ProtocolCheckError("ERR_PROTOCOL_INCONCLUSIVE", `inconclusive: ${problem}`);
+  if (verdict.status !== "passed") {
+    const [first] = tally.found;
+    const problem = first
+      ? `seed ${first.seed} failed, but not when it ran again: ${violationText(first.violation)}`
+      : caveatText(verdict.caveats[0]!);
+    throw new ProtocolCheckError("ERR_PROTOCOL_INCONCLUSIVE", `inconclusive: ${problem}`, verdict);
+  }
   const fired = Array.from(tally.rules, ([kind, count]) => [kind, count.fired] as const);
   const { deliveries } = tally.totals;
   return {
+    ...verdict,
     runs: tally.runs,
     traceHash: tally.traceHash,
     faultsFired: Object.fromEntries(fired),
@@ -197,29 +207,8 @@ function summaryOf(
   };
 }
 
-/**
- * Detects a run without a winner that missed words while its promise of convergence could not be
- * checked. The command prints that as a measurement, but a passing test would hide it.
- */
-function whyPromiseIsUnchecked(base: RobotScenario, tally: Tally): string | undefined {
-  if (!base.protocol.promisesConvergence || hasWinner(base)) return undefined;
-  const { deliveries, uploads } = tally.totals;
-  const { count = 0, expected = 0 } = deliveries ?? {};
-  const missed = deliveries ? expected - count : tally.unconverged - tally.runsDisconnected;
-  if (missed === 0) return undefined;
-  const words = deliveries
-    ? `only ${formatThousands(count)} of ${formatThousands(expected)} deliveries happened`
-    : `a robot lacked words in ${pluralize(missed, "run")}`;
-  const problem = `${words}, and convergence cannot be checked`;
-  if (base.heal === false)
-    return `${problem} while the faults last; end them with faultMs${deliveries ? ", after the last word is published" : ""}`;
-  if (describeCongestion(uploads))
-    return `${problem} while the bandwidth is exceeded; send less, or increase mbitPerSec`;
-  return undefined;
-}
-
 function violationError(
-  { found, failures, runs }: Tally,
+  { tally: { found, failures, runs }, verdict }: CheckedSweep<RobotScenario>,
   shrunk: ShrunkScenario<RobotScenario>,
   repeatCommand: (seed: string) => string,
   { replay, shrink }: { replay: string | undefined; shrink: boolean },
@@ -231,12 +220,12 @@ function violationError(
     `${formatThousands(failures)} of ${pluralize(runs, "seed")} failed, starting with seed ${seed}`,
     `${shrink ? "smallest" : "not shrunk"}: ${describeSize(scenario)}${cutShortRemark(shrunk)}`,
     ...faults.map((fault) => `fault: ${fault}`),
-    `violation: ${violationText(violation)}`,
+    `violation: ${caveatText({ ...verdict.caveats[0]!, fact: violationText(violation) })}`,
     replay === undefined
       ? `repeat: ${repeatCommand(seed)}`
       : `replay: ${simCommand(["--replay", replay])}`,
   ];
-  return new ProtocolCheckError("ERR_PROTOCOL_VIOLATION", lines.join("\n"), {
+  return new ProtocolCheckError("ERR_PROTOCOL_VIOLATION", lines.join("\n"), verdict, {
     seed: Number(seed),
     violation: { ...violation },
     robots: scenario.robots,

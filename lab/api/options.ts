@@ -84,12 +84,6 @@ const VALUE_TYPES: Record<NamedSetting["type"], string> = {
 /** The names of the settings in the errors of `hearsay/lab`. */
 export const OPTION_NAMES: Spelling = spellingOf((name) => name);
 
-/** Maps each flag that a message may mention to its option. */
-const OPTIONS_BY_FLAG = new Map<string, string>([
-  ...listSettings().map(({ flag, name }) => [flag, name] as const),
-  ...["seeds", "coverage", "swarm"].map((name) => [`--${name}`, name] as const),
-]);
-
 /**
  * Validates the options that are not settings, and returns the settings in the caller's order.
  *
@@ -160,16 +154,6 @@ export function seedsOf(options: LabOptions, defaultCount: number): SeedRange {
 /** Converts a command's usage error to an `InvalidValueError`, and returns any other error. */
 export function toOptionError(error: unknown): unknown {
   return error instanceof UserError ? new InvalidValueError(error.message) : error;
-}
-
-/** Replaces the flags in a message with the names of the options, except in a suggested command. */
-export function withOptionNames(message: string): string {
-  const [text = "", ...commands] = message.split(/(?=\bhearsay (?:-- )?sim )/);
-  const renamed = text.replaceAll(
-    /(?<=^|[ (])(--[a-z-]+)(?: <\w+>)?/g,
-    (match, flag: string) => OPTIONS_BY_FLAG.get(flag) ?? match,
-  );
-  return renamed + commands.join("");
 }
 
 function integerRule(min: number, max: number): OptionRule {

@@ -6,7 +6,7 @@
 import type { UploadCounts } from "../../lib/gossip/network.ts";
 import type { CostPeriod, MeasureName, RowStatus } from "../charts/summary.ts";
 import { costPeriodOf, isObserved } from "../experiment/combination.ts";
-import type { DeclaredSizes } from "../../lib/gossip/result.ts";
+import type { DeclaredSizes, RunVerdict } from "../../lib/gossip/result.ts";
 import { reportedRows, UNLIMITED_UPLOADS } from "../experiment/csv.ts";
 import { firstRunsCheck } from "../experiment/measure.ts";
 import { planExperiment, SEEDS_DEFAULT } from "../experiment/plan.ts";
@@ -62,7 +62,9 @@ export interface ExperimentRun {
   readonly uploads?: UploadCounts;
   /** Whether `all` or `some` messages declared their size, which the bytes then count. Absent if none did. */
   readonly declaredSizes?: DeclaredSizes;
-  /** Why the run failed, or what else limits the meaning of its values. */
+  /** The status, the answer and the caveats that `hearsay sim` gives for the same seed. */
+  readonly verdict: RunVerdict;
+  /** The caveats as text. */
   readonly notes: readonly string[];
   /** The command that repeats the run, and checks its invariants. */
   readonly command: string;
@@ -123,6 +125,7 @@ function runsOf(
       ...(subject.targetCoverage && { costPeriod: costPeriodOf(batch.combination) }),
       ...(hasBandwidth && { uploads: { ...UNLIMITED_UPLOADS, ...row.uploads } }),
       ...(row.declaredSizes && { declaredSizes: row.declaredSizes }),
+      verdict: row.verdict!,
       notes: row.notes,
       command: row.command,
     })),

@@ -24,6 +24,7 @@ import { curveMarks, observedAxis } from "./observed.ts";
 import {
   chartedCosts,
   type CombinationSummary,
+  countInMeans,
   costPeriods,
   cutOffOf,
   describeMeasure,
@@ -172,7 +173,7 @@ function describeSample(
     const [first] = name === "curve" ? Object.values(observed!.curves) : Object.values(estimates);
     return first?.sample.length ?? Infinity;
   };
-  const sampled = combinations.find((row) => countOf(row) < row.runs - row.statuses.failed);
+  const sampled = combinations.find((row) => countOf(row) < countInMeans(row));
   if (sampled === undefined) return false;
   if (countOf(sampled) === 0) return "There are too many combinations to draw single runs.";
   return `The chart draws ${countOf(sampled)} of a combination's runs, at even ranks of ${name === "coverage" ? name : measure}. The means also include the others.`;
@@ -227,8 +228,8 @@ function coverageChart(summary: ExperimentSummary, view: ResolvedView): ChartCon
   );
   const layout = arrange(summary, NO_FACTOR, color === NO_FACTOR ? along : color, (rows) =>
     rows.flatMap((row): FigureMark[] => {
-      const { coverage = [], mode, runs, statuses } = row;
-      if (statuses.failed === runs)
+      const { coverage = [], mode } = row;
+      if (countInMeans(row) === 0)
         return [{ kind: "missing", points: [], label: formatCount(row, 0) }];
       const mean: FigureMark = {
         kind: mode === "real" ? "dotted" : "line",
@@ -282,7 +283,7 @@ function curveChart(summary: ExperimentSummary, view: ResolvedView): ChartConten
   const { measure } = view;
   const { along, color } = assignFactors(summary, view);
   const combinations = summary.combinations.filter(
-    ({ observed, statuses }) => observed!.curves[measure] ?? statuses.failed,
+    (row) => row.observed!.curves[measure] ?? countInMeans(row) < row.runs,
   );
   const [gossipMs = 0, ...otherIntervals] = new Set(
     combinations.map(({ observed }) => observed!.gossipMs),

@@ -5,7 +5,12 @@
  */
 import { extent, type FigureAxis, fittedAxis, needsLogScale } from "../../ui/web/axis.ts";
 import type { FigureMark, FigurePoint } from "./figure.ts";
-import type { CombinationSummary, CurveSummary, MeanPoint } from "./summary.ts";
+import {
+  type CombinationSummary,
+  countInMeans,
+  type CurveSummary,
+  type MeanPoint,
+} from "./summary.ts";
 
 /**
  * Draws the mean curve of a combination, and its single runs.
@@ -13,14 +18,15 @@ import type { CombinationSummary, CurveSummary, MeanPoint } from "./summary.ts";
  * @param roundLength The length of a round in the unit of the x axis.
  */
 export function curveMarks(
-  { mode, runs, statuses }: CombinationSummary,
+  row: CombinationSummary,
   { mean, sample }: CurveSummary,
   roundLength: number,
   tooltip: string,
 ): FigureMark[] {
+  const { mode, runs } = row;
   const place = (points: readonly (MeanPoint | FigurePoint)[]): FigurePoint[] =>
     points.map(([round, value]) => [round * roundLength, value]);
-  const isPartial = ([, , count]: MeanPoint): boolean => count < runs - statuses.failed;
+  const isPartial = ([, , count]: MeanPoint): boolean => count < countInMeans(row);
   const marks: FigureMark[] = [];
   for (let start = 0, end = 1; end <= mean.length; end++) {
     if (end < mean.length && isPartial(mean[end]!) === isPartial(mean[start]!)) continue;

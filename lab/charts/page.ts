@@ -73,6 +73,7 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
     data: [dataElement('id="summary"', JSON.stringify(summary).replaceAll("<", "\\u003c"))],
     main: html`<main>
       <h1>${title}</h1>
+      ${summary.status !== "passed" && html`<p id="answer" class="${summary.status}">${summary.answer}</p>`}
       ${
         warnings.length > 0 &&
         html`<ul id="warnings" aria-label="Warnings">

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { RunVerdict } from "../../lib/gossip/result.ts";
 import { COST_NAMES, type CostName, COSTS } from "../../lib/gossip/measurements.ts";
 import { formatObserved } from "../../lib/gossip/observation.ts";
 import type { RunMode } from "../../robots/settings.ts";
@@ -81,14 +82,14 @@ type SnakeCase<Name> = Name extends `${infer First}${infer Rest}`
   : "";
 
 /** Whether a run reached the experiment's target coverage, or else why not. A win does not count. */
-const SECRET_STATUSES = ["converged", "died-out", "disconnected", "timed-out", "failed"] as const;
+const SECRET_STATUSES = ["converged", "died-out", "disconnected", "timed-out"] as const;
+const OBSERVED_STATUSES = ["measured", "timed-out", "violated"] as const;
+const STREAM_STATUSES = ["measured", "violated"] as const;
 
-/** Unlike a failed run, one that timed out or had a violation keeps its values. */
-const OBSERVED_STATUSES = ["measured", "timed-out", "violated", "failed"] as const;
+/** The statuses of a run without values. Resuming the experiment repeats it. */
+const EMPTY_STATUSES = ["inconclusive", "failed"] as const;
 
-const STREAM_STATUSES = ["measured", "failed"] as const;
-
-export const ROW_STATUSES = [...SECRET_STATUSES, ...OBSERVED_STATUSES];
+export const ROW_STATUSES = [...SECRET_STATUSES, ...OBSERVED_STATUSES, ...EMPTY_STATUSES];
 
 export type RowStatus = (typeof ROW_STATUSES)[number];
 
@@ -182,7 +183,7 @@ export interface CombinationSummary {
   };
 }
 
-export interface ExperimentSummary {
+export interface ExperimentSummary extends RunVerdict {
   /** The command that repeats the experiment. */
   readonly command: string;
   /** The settings that all combinations share, such as `1,000 robots` and `topology grid`. */
@@ -203,7 +204,7 @@ export interface ExperimentSummary {
   readonly factors: readonly Factor[];
   /** An interrupted experiment lacks some combinations, and its warnings say so. */
   readonly combinations: readonly CombinationSummary[];
-  /** Sentences on runs that are missing, did not converge, failed or were overloaded. */
+  /** The caveats as sentences. */
   readonly warnings: readonly string[];
   /** Sentences on the source of the predictions, or on the settings for which there would be some. */
   readonly theoryNotes: readonly string[];
@@ -255,8 +256,22 @@ export function statusesOf({
   observedNames,
   isStream,
 }: ExperimentSubject): readonly [RowStatus, ...RowStatus[]] {
-  if (observedNames) return OBSERVED_STATUSES;
-  return isStream ? STREAM_STATUSES : SECRET_STATUSES;
+  const others = isStream ? STREAM_STATUSES : SECRET_STATUSES;
+  return [...(observedNames ? OBSERVED_STATUSES : others), ...EMPTY_STATUSES];
+}
+
+export function hasValues(status: RowStatus): boolean {
+  return status !== "failed" && status !== "inconclusive";
+}
+
+/** Checks whether the means cover a run. A violation ends it early, so it would seem fast and cheap. */
+export function isInMeans({ status }: { readonly status: RowStatus }): boolean {
+  return hasValues(status) && status !== "violated";
+}
+
+/** Returns the number of runs that the means cover. */
+export function countInMeans({ runs, statuses }: CombinationSummary): number {
+  return runs - statuses.failed - (statuses.inconclusive ?? 0) - (statuses.violated ?? 0);
 }
 
 /** Returns a cost's column in the CSV file, such as `bytes_per_robot` for `bytesPerRobot`. */

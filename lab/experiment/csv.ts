@@ -27,12 +27,14 @@ export function csvText(
   const ifBandwidth = (...cells: CsvCell[]): CsvCell[] => (hasBandwidth ? cells : []);
   const hasSizes = batches.some((batch) => journal.rowsOf(batch).some((row) => row.declaredSizes));
   const ifSizes = (cell: CsvCell): CsvCell[] => (hasSizes ? [cell] : []);
+  const ifJudged = (cell: CsvCell): CsvCell[] => (journal.otherRelease === "0.1.0" ? [] : [cell]);
   const header = [
     ...Object.keys(batches[0]!.combination.cells),
     ...ifSecret("target_coverage"),
     "mode",
     "seed",
     "status",
+    ...ifJudged("run_verdict"),
     "cut_off",
     "overload",
     ...ifBandwidth("uploads_dropped", "uploads_backlog", "uploads_saturated"),
@@ -52,6 +54,7 @@ export function csvText(
       batch.mode,
       seed,
       row.status,
+      ...ifJudged(row.verdict?.status),
       row.valuesCutOff?.join(" "),
       row.overload,
       ...ifBandwidth(uploads.dropped, uploads.backlog, uploads.saturated),

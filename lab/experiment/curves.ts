@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { CurveSummary, MeanPoint } from "../charts/summary.ts";
+import { type CurveSummary, isInMeans, type MeanPoint } from "../charts/summary.ts";
 import type { RowJournal } from "./journal.ts";
 import type { RunBatch } from "./rows.ts";
 
@@ -33,7 +33,7 @@ export function summarizeCurves(
   }));
   const lineCount = batchCount * series.length * (1 + drawnSeeds.size);
   const pointsMax = Math.max(POINTS_MIN, Math.min(POINTS_MAX.each, POINTS_MAX.all / lineCount));
-  for (const seed of batch.seeds) {
+  for (const { seed } of journal.rowsOf(batch).filter(isInMeans)) {
     const curve = journal.readCurve(batch, seed);
     for (const { name, means, sample } of series) {
       const rounds = curve.filter(({ values }) => name in values);

@@ -27,6 +27,7 @@ import { writeOutput } from "../../lib/storage/write_output.ts";
 import type { SettingValues } from "../../robots/settings.ts";
 import type { RobotSeries } from "../simulator/series.ts";
 import { type ExperimentRow, type RunBatch, simulatedRowSchema } from "./rows.ts";
+import { hasValues } from "../charts/summary.ts";
 
 /** A journal is read in pieces of this size, each of which usually holds many lines. */
 const READ_BYTES = 1 << 20;
@@ -150,7 +151,7 @@ export class RowJournal {
       const line = parseLine(journalLine, text) ?? parseLine(journalHeader, text);
       if (line === undefined) continue;
       if ("codeHash" in line) this.#codeHashes.push(line.codeHash);
-      else if (!isOwn || line.status !== "failed") {
+      else if (!isOwn || hasValues(line.status)) {
         const { id, ...row } = line;
         this.#remember(id, row, span);
       }

@@ -6,9 +6,7 @@
 import type { PartialRun } from "../../lib/gossip/observation.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import { SimThread, type SimThreadOptions, WorkerExitError } from "../sweep/sim_thread.ts";
-import { describeRule } from "../../lib/faults/describe.ts";
 import { isOutageRule } from "../../lib/faults/plan.ts";
-import { formatDuration } from "../../lib/format.ts";
 import { heapMbOf } from "../sweep/plan.ts";
 import type { Combination, SimulatedCombination } from "./combination.ts";
 import type { RowJournal } from "./journal.ts";
@@ -20,6 +18,7 @@ import {
   type RunBatch,
 } from "./rows.ts";
 import { availableParallelism } from "node:os";
+import { simulatedFacts } from "../../results/facts.ts";
 
 /** A row as a runner returns it. */
 export interface TimedRow extends ExperimentRow {
@@ -197,18 +196,14 @@ function simulatedRow(
   combination: SimulatedCombination,
   targetCoverage: number,
 ): ExperimentRow {
-  const { result, coverageMs = [], fired, violations, virtualMs } = outcome;
-  if (result === undefined) return failedRow(violations[0]!.what);
-  const { plan, faultsMs, quietMs, heal } = combination.simulation.series.base;
-  const { timeoutMs, deadlineMs, faultMs } = combination.simulation.settings;
-  const limit = `${formatDuration(virtualMs)} (${(deadlineMs ?? faultMs) ? "--deadline" : "--timeout"})`;
-  const details = {
-    coverageMs,
-    neverFired: plan.rules.filter((_, i) => !fired[i]).map(describeRule),
-    notes: outcome.isStillActive ? [`gossip was still active at the time limit of ${limit}`] : [],
-  };
-  const row = rowOf(result, details, combination, targetCoverage);
-  if (!result.measurements || result.observation) return row;
+  const { result, coverageMs = [], virtualMs } = outcome;
+  const {
+    series,
+    settings: { timeoutMs },
+  } = combination.simulation;
+  const { plan, faultsMs, quietMs, heal } = series.base;
+  const row = rowOf(simulatedFacts(series.base, outcome), coverageMs, combination, targetCoverage);
+  if (!result?.measurements || result.observation) return row;
   // `sim` waits for every robot, and under churn it might do so for thousands of rounds.
   const repeatMs = 1000 * Math.ceil((REPEAT_TIME_FACTOR * (virtualMs + quietMs) + 1) / 1000);
   const mayNotEnd = heal === false && timeoutMs === undefined && plan.rules.some(isOutageRule);

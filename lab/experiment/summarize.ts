@@ -4,12 +4,13 @@
  * @module
  */
 import { predict, THEORY_SCOPE } from "./theory.ts";
-import { formatThousands, pluralize } from "../../lib/format.ts";
+import { capitalize, formatThousands, pluralize } from "../../lib/format.ts";
 import { PARAMETER_START } from "../../lib/gossip/parameters.ts";
 import {
   type CombinationSummary,
   type ExperimentSummary,
   type ExperimentSubject,
+  isInMeans,
   measureNames,
   type MeasureName,
   measureOf,
@@ -22,7 +23,7 @@ import { summarizeCurves } from "./curves.ts";
 import { estimateMean, estimateProbability } from "./estimates.ts";
 import { hideSecret } from "../sweep/plan.ts";
 import type { RowJournal } from "./journal.ts";
-import { type ExperimentRow, failureKey, isUnreached, type RunBatch } from "./rows.ts";
+import { type ExperimentRow, isUnreached, type RunBatch } from "./rows.ts";
 import {
   formatSetting,
   SETTINGS,
@@ -31,6 +32,8 @@ import {
 } from "../../robots/settings.ts";
 import { describeCongestion, latencyArgument } from "../../lib/gossip/network.ts";
 import { latencyOf } from "../simulator/scenario.ts";
+import type { Caveat, RunVerdict } from "../../lib/gossip/result.ts";
+import { CaveatCounts, caveatText, verdictOf } from "../../results/verdict.ts";
 
 /**
  * The most runs that a chart draws as dots or as curves, for one combination and for all of them.
@@ -39,9 +42,6 @@ import { latencyOf } from "../simulator/scenario.ts";
 const DOTS_MAX = { each: 100, all: 2000 };
 const CURVES_MAX = { each: 20, all: 240 };
 const OBSERVED_CURVES_MAX = { each: 10, all: 60 };
-
-/** Number of different notes that the warnings repeat. The CSV file has all of them. */
-const NOTES_MAX = 5;
 
 /** @param chosenMeasure The measurement to show first. By default, it depends on the results. */
 export function summarize(
@@ -85,7 +85,7 @@ export function summarize(
     const pick = (sorted: typeof rows, { each, all }: typeof DOTS_MAX) =>
       evenlySpaced(sorted, Math.min(each, Math.floor(all / batches.length)));
     const byCoverage = rows
-      .filter(({ status }) => status !== "failed")
+      .filter(isInMeans)
       .sort(
         ({ coverageMs: a }, { coverageMs: b }) =>
           a.length - b.length || (b.at(-1) ?? 0) - (a.at(-1) ?? 0),
@@ -120,7 +120,9 @@ export function summarize(
     if (mayHaveTheory) theoryNotes.add(prediction?.source ?? THEORY_SCOPE);
     return [{ ...common, ...coverage, predictions: prediction?.values ?? {} }];
   });
+  const verdict = judgeExperiment(batches, journal, measure, subject);
   return {
+    ...verdict,
     command,
     factors: factors.map((factor) => ({ ...factor, name: factorName(factor.name) })),
     ...subject,
@@ -132,7 +134,7 @@ export function summarize(
       ...describeSizes(allRows),
     ],
     combinations,
-    warnings: describeProblems(batches, journal, allRows, measure, subject),
+    warnings: verdict.caveats.map((caveat) => capitalize(caveatText(caveat))),
     theoryNotes: [...theoryNotes],
   };
 }
@@ -187,10 +189,11 @@ function summarizeRows(
   ) as CombinationSummary["statuses"];
   const estimates: CombinationSummary["estimates"] = {};
   const runsUnreached: Record<string, number> = {};
+  const measured = rows.filter(isInMeans);
   for (const name of measureNames(subject)) {
-    const unreached = rows.filter((row) => isUnreached(row, name, subject)).length;
+    const unreached = measured.filter((row) => isUnreached(row, name, subject)).length;
     if (unreached > 0) runsUnreached[name] = unreached;
-    const values = rows.flatMap((row) => row.values[name] ?? []);
+    const values = measured.flatMap((row) => row.values[name] ?? []);
     // A mean of only the other runs would improve as more deliveries go missing.
     if (values.length === 0 || unreached > 0) continue;
     const { kind } = measureOf(name, subject);
@@ -199,9 +202,9 @@ function summarizeRows(
     // Student's interval would claim certainty whenever a rare outcome has not happened yet.
     const isProbability =
       kind === "reliability"
-        ? values.every((value) => value === 0 || value === 1)
-        : rows.every((row) => row.values[name] === undefined || row.booleans?.includes(name));
-    const runsCutOff = rows.filter(({ valuesCutOff }) => valuesCutOff?.includes(name)).length;
+        ? name === "reached_all"
+        : measured.every((row) => row.values[name] === undefined || row.booleans?.includes(name));
+    const runsCutOff = measured.filter(({ valuesCutOff }) => valuesCutOff?.includes(name)).length;
     estimates[name] = {
       ...(isProbability ? estimateProbability(values) : estimateMean(values, valueMax, valueMin)),
       ...(runsCutOff > 0 && { runsCutOff }),
@@ -297,20 +300,24 @@ function describeSizes(rows: readonly ExperimentRow[]): string[] {
   return [`sizes declared for ${shares.includes("some") ? "some" : "all"} messages${runs}`];
 }
 
-function describeProblems(
+/** Gives the verdict on all runs. As in a sweep, a fault needs to fire in only one seed of a combination. */
+function judgeExperiment(
   batches: readonly RunBatch[],
-  { otherRelease }: RowJournal,
-  rows: readonly ExperimentRow[],
+  journal: RowJournal,
   measure: MeasureName,
   subject: ExperimentSubject,
-): string[] {
+): RunVerdict {
+  const counts = new CaveatCounts();
+  const rows = batches.flatMap((batch) => {
+    const ofBatch = journal.rowsOf(batch);
+    counts.addSeeds(ofBatch.map((row) => row.verdict?.caveats ?? caveatsOfNotes(row)));
+    return ofBatch;
+  });
   const planned = batches.reduce((sum, { seeds }) => sum + seeds.length, 0);
   const count = (status: string): number => rows.filter((row) => row.status === status).length;
   const share = (part: number, whole = rows.length): string =>
     `${formatThousands(part)} of ${pluralize(whole, "run")}`;
-  const overloaded = rows.filter(({ overload }) => overload).length;
   const [success, ...problems] = statusesOf(subject);
-  const unsuccessful = share(rows.length - count(success));
   const causes = problems
     .filter((status) => count(status) > 0)
     .map((status) => `${formatThousands(count(status))} ${status.replace("-", " ")}`);
@@ -318,48 +325,42 @@ function describeProblems(
   const isExpected =
     measureOf(measure, subject).kind === "reliability" &&
     count("died-out") + count("disconnected") === rows.length;
-  // A violation is the first note of its row. Its round and details vary, so one stands for all.
-  const violation = rows.find(({ status }) => status === "violated")?.notes[0];
-  const failures = rows.flatMap(({ status, notes }) => (status === "failed" ? notes : []));
-  const remarks = rows.flatMap(({ status, notes }) =>
-    status === "failed" ? [] : notes.slice(status === "violated" ? 1 : 0),
-  );
-  const notes = [
-    ...Map.groupBy(failures, failureKey).values(),
-    ...Map.groupBy(remarks, (note) => note).values(),
-  ];
-  return [
-    rows.length < planned &&
-      (otherRelease
-        ? `The journal of hearsay ${otherRelease} has only ${share(rows.length, planned)}.`
-        : `The experiment was interrupted after ${share(rows.length, planned)}. To resume it, repeat its command without --again.`),
+  const unsuccessful = share(rows.length - count(success));
+  const remarks = [
     causes.length > 0 &&
       !isExpected &&
-      (subject.observedNames || subject.isStream
-        ? [
-            `${unsuccessful} did not end normally: ${causes.join(", ")}.`,
-            count("timed-out") + count("violated") > 0 &&
-              "The means include runs that timed out or had a violation.",
-            violation && `In one of them, ${violation}`,
-          ]
-            .filter(Boolean)
-            .join(" ")
+      (success === "measured"
+        ? `${unsuccessful} did not end normally: ${causes.join(", ")}.${count("timed-out") > 0 ? " The means include runs that timed out." : ""}`
         : `${unsuccessful} did not converge: ${causes.join(", ")}. Means of the rounds, time or costs to converge omit such runs.`),
     measure === "rounds" && lacksRounds(rows) && NO_TICKS_NOTE,
     measureOf(measure, subject).kind === "observed" &&
       rows.every(({ values }) => values[measure] === undefined) &&
       `No run ended with a value for ${measure}.`,
-    overloaded > 0 &&
-      (subject.isStream
-        ? `In ${pluralize(overloaded, "real run")}, the latencies include long waits for the machine. Raise --latency and --publish-every, or add machines.`
-        : `In ${pluralize(overloaded, "real run")}, the robots could not keep up with the gossip interval. For comparable rounds, raise --gossip-interval or add machines.`),
-    countCongested(rows) > 0 &&
-      `In ${pluralize(countCongested(rows), "run")}, the robots exceeded their bandwidth: upload queues overflowed or did not keep up. The means include these runs. Send fewer messages at once, or raise --bandwidth.`,
-    ...notes.slice(0, NOTES_MAX).map((group) => {
-      const example = new Set(group).size > 1 ? ", for example" : "";
-      return `In ${pluralize(group.length, "run")}${example}: ${group[0]}`;
-    }),
-    notes.length > NOTES_MAX &&
-      `The CSV file has ${pluralize(notes.length - NOTES_MAX, "more note")}.`,
   ].filter((sentence) => sentence !== false);
+  const untested = journal.otherRelease
+    ? `the journal of hearsay ${journal.otherRelease} has only ${share(rows.length, planned)}`
+    : `the experiment was interrupted after ${share(rows.length, planned)}. To resume it, repeat its command without --again.`;
+  const failed = rows.filter(
+    ({ status, verdict }) => status === "violated" || (verdict?.status ?? status) === "failed",
+  );
+  const finding =
+    failed.length > 0
+      ? `${share(failed.length)} failed`
+      : `${share(count(success))} ${success === "measured" ? "were measured" : success}`;
+  const sweep = {
+    remarks,
+    runsLeftOut: count("violated"),
+    ...(rows.length < planned && { untested }),
+  };
+  return verdictOf({ sweep }, { counts, finding });
+}
+
+/** Returns the caveats of a row that release 0.1.0 has stored, which has only their text. */
+function caveatsOfNotes({ status, notes, overload }: ExperimentRow): Caveat[] {
+  const cause = { failed: "error", violated: "violation" }[status as string];
+  return [...notes, ...(overload ? [overload] : [])].map((fact, i) => ({
+    code: (i === 0 && cause) || "warning",
+    fact,
+    advice: null,
+  }));
 }

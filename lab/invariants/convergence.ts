@@ -9,8 +9,7 @@ import { Findings } from "./findings.ts";
 import { robotName } from "../../lib/ids.ts";
 import { formatList, pluralize } from "../../lib/format.ts";
 import { hasWinner, isAntiEntropy } from "../../robots/protocols/choice.ts";
-
-export const CONVERGENCE = "convergence";
+import { CONVERGENCE } from "../../lib/simulation/exceptions.ts";
 
 /** The `origin` of a violation after gossip has stopped, as opposed to a missed deadline. */
 export const DIED_OUT = "died out";
@@ -76,7 +75,7 @@ export class Convergence extends Findings implements Checker {
     const only = problems.length === 1 ? problems[0] : undefined;
     if (this.#hasDiedOut)
       return `gossip died out: ${only ?? `${count} lack words${this.#maySplit ? " that a neighbor has" : ""}`}`;
-    return `gossip was still active at the deadline: ${only ?? `${count} ${this.#truth.stream ? "lack words" : "are not done"}`}; if the protocol is only slow, increase --deadline`;
+    return `gossip was still active at the deadline: ${only ?? `${count} ${this.#truth.stream ? "lack words" : "are not done"}`}`;
   }
 
   #checkRobot(index: number, views: readonly (RobotView | undefined)[]): string | undefined {

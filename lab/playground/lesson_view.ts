@@ -3,28 +3,23 @@
  *
  * @module
  */
-import { describeAnswer } from "../../lib/gossip/answer.ts";
-import { capitalize, pluralize } from "../../lib/format.ts";
-import { describeDeliveries, describeNoWordSent } from "../../lib/gossip/deliveries.ts";
-import { describeDeclaredSizes, type GossipResult } from "../../lib/gossip/result.ts";
+import type { GossipResult } from "../../lib/gossip/result.ts";
 import type { RunObservation } from "../../lib/gossip/observation.ts";
 import { CurveSketch } from "../../results/curve_sketch.ts";
 import { type Html, html } from "../../ui/web/html.ts";
-import { coverageByAgeChart, observationCharts } from "../../results/observation_charts.ts";
 import {
-  describeCoverage,
-  describeDieOut,
-  describeReading,
-} from "../../lib/gossip/measurements.ts";
+  coverageByAgeChart,
+  observationCharts,
+  rowElements,
+} from "../../results/observation_charts.ts";
 import { element, find } from "../../ui/web/client/dom.ts";
 import { convergedAtS, type Panel } from "../../ui/web/client/player.ts";
 import type { SimulatedRun } from "./simulator.ts";
 import { EXAMPLES } from "./examples.ts";
-import { withoutFlagAdvice } from "./flag_advice.ts";
 import { EDITING, isPreset, LESSON } from "./lesson.ts";
 import { ROUND_S, type Settings } from "./settings.ts";
 
-export type PlayedRun = Panel & Pick<SimulatedRun, "outcome" | "knownWords">;
+export type PlayedRun = Panel & Omit<SimulatedRun, "metadata" | "blocks">;
 
 export function showLesson(settings: Settings): void {
   const { lesson } = settings;
@@ -93,86 +88,33 @@ function exampleText(settings: Settings): typeof EDITING {
 
 /** Draws the observer's numbers. Those that never had a value are only named. */
 function observedCurves(observation: RunObservation, previous?: RunObservation): Html {
-  const { curve, notes } = observation;
+  const { curve } = observation;
   const empty = observation.names.filter((name) => !curve.some(({ values }) => name in values));
   const names = observation.names.filter((name) => !empty.includes(name));
   const charts = observationCharts(
     new CurveSketch({ ...observation, names }),
-    notes.map(withoutFlagAdvice),
     previous && new CurveSketch(previous),
   );
   return html`${charts}
   ${empty.length > 0 && html`<p class="hint">Not measured in this run: ${empty.join(", ")}.</p>`}`;
 }
 
-function curvesOf({ name, run, outcome }: PlayedRun, previous?: GossipResult): Html | undefined {
-  const { observation, measurements, deliveries, payloadMessages } = outcome.result!;
-  const observed = observation && observedCurves(observation, previous?.observation);
-  if (observed && measurements)
-    return html`${observed}
-      <p class="hint">
-        Coverage: ${describeCoverage(measurements, run.metadata.nodes.length).join(", ")}.
-      </p>`;
-  if (!deliveries) return observed;
-  const sentences = describeDeliveries(deliveries).map(
-    ([label, text]) => `${capitalize(label)}: ${withoutFlagAdvice(text)}. `,
-  );
-  const sizes = describeDeclaredSizes(outcome.result!);
-  const noWordSent = describeNoWordSent(deliveries, payloadMessages);
-  return html`${observed}
-    <p class="hint">
-      <strong>${name}</strong> ${sentences} ${sizes && `Sizes were ${sizes}.`}
-      ${noWordSent && `Note: ${noWordSent}.`}
-    </p>
-    <div class="curves">
-      ${coverageByAgeChart(deliveries.coverageMs, previous?.deliveries?.coverageMs)}
-    </div>`;
+function curvesOf(
+  { name, outcome, verdict, rows, caveats }: PlayedRun,
+  previous?: GossipResult,
+): Html {
+  const { observation, deliveries } = outcome.result!;
+  // The answer has the first cause, and the warnings are above the player.
+  const notes = caveats
+    .slice(verdict.status === "passed" ? 0 : 1)
+    .filter(([label]) => label !== "warning");
+  const sentences = rowElements([...rows, ...notes]);
+  const ages =
+    deliveries && coverageByAgeChart(deliveries.coverageMs, previous?.deliveries?.coverageMs);
+  return html`${observation && observedCurves(observation, previous?.observation)}${ages ? html`<div class="curves">${ages}</div>` : ""}${sentences.length > 0 && html`<div class="hint"><strong>${name}</strong>${sentences}</div>`}`;
 }
 
-/** Describes how a run ends. `name` is empty unless several runs are compared. */
-function resultElement({ name, run, outcome }: PlayedRun): HTMLElement {
-  const { rounds, virtualMs, result, violations } = outcome;
-  if (violations[0])
-    return element("span", `Violation: ${withoutFlagAdvice(violations[0].what)}.`, "failed");
-  if (result?.observation ?? result?.deliveries) {
-    const answer = withoutFlagAdvice(describeAnswer(result, run.robots.count));
-    const text = name === "" ? answer : `${name}: ${answer}`;
-    return element("span", `${text}.`, result.ending.kind === "measured" ? "" : "failed");
-  }
-  // Convergence describes a run with any of these endings. A new one may need its own sentence.
-  result?.ending.kind satisfies
-    | "won"
-    | "measured"
-    | "died-out"
-    | "timed-out"
-    | "stopped"
-    | "failed"
-    | undefined;
-  const diedOut = result?.diedOut;
-  if (diedOut)
-    return element(
-      "span",
-      `The ${describeDieOut(diedOut, run.robots.count, result.measurements?.survivors)}.`,
-      "failed",
-    );
-  const subject = name === "" ? "This run" : `${name}:`;
-  if (rounds !== undefined && result?.measurements?.hasTicks === false)
-    return element(
-      "span",
-      `${subject} converges ${describeReading(result.measurements.all, result.measurements)}.`,
-    );
-  if (rounds !== undefined)
-    return element(
-      "span",
-      `${subject} converges in ${pluralize(Math.round(100 * rounds) / 100, "round")}.`,
-    );
-  // A run with a fault that never ends may have converged before the fault began.
-  const { robots } = run;
-  const firstS = robots.sharesAtS[robots.shares.indexOf(1)];
-  const limit = pluralize(Math.round(virtualMs / 1000 / ROUND_S), "round");
-  const text =
-    firstS === undefined
-      ? `does not converge within ${limit}.`
-      : `converges in ${pluralize(Math.ceil(firstS / ROUND_S), "round")}, but a later fault undoes that.`;
-  return element("span", `${subject} ${text}`, "failed");
+/** Shows the answer of a run. `name` is empty unless several runs are compared. */
+function resultElement({ name, verdict: { status, answer } }: PlayedRun): HTMLElement {
+  return element("span", `${name && `${name}: `}${answer}.`, status);
 }

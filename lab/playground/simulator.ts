@@ -22,7 +22,10 @@ import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
 import { simulate } from "../simulator/simulate.ts";
 import type { RunBlock, RunMetadata } from "../../ui/web/client/run.ts";
-import { describeOverlap } from "../../results/overlap.ts";
+import type { RunVerdict } from "../../lib/gossip/result.ts";
+import { simulatedFacts } from "../../results/facts.ts";
+import { type SummaryRow, summaryRows } from "../../results/rows.ts";
+import { caveatRows, verdictOf } from "../../results/verdict.ts";
 import { compileDraft } from "./compile_draft.ts";
 import { planOf, type PlaygroundPlan, protocolOf } from "./plan.ts";
 import { fileNameOf, type Settings, variantsOf } from "./settings.ts";
@@ -58,8 +61,11 @@ export interface SimulatedRun {
   readonly outcome: SimulationOutcome;
   /** Every change in the words that a robot knows. */
   readonly knownWords: readonly KnownWordsRecord[];
-  /** The note on overlapping exchanges. It needs the fault injector, which only the worker's script has. */
-  readonly overlap: string | undefined;
+  readonly verdict: RunVerdict;
+  /** The figures of a run without a winner. */
+  readonly rows: readonly SummaryRow[];
+  /** The caveats, without their advice, which names the options of a command. */
+  readonly caveats: readonly SummaryRow[];
 }
 
 /** The runs or their problem. `plans` is empty if the protocol or the settings are unusable. */
@@ -123,7 +129,14 @@ function recordRun(
     recording.end();
     const knownWords = knownWordsOf(recording.learnings, scenario.words);
     const metadata = buildRunMetadata(scenario, outcome.virtualMs);
-    return { metadata, blocks, outcome, knownWords, overlap: describeOverlap(scenario) };
+    const facts = simulatedFacts(scenario, outcome);
+    const verdict = verdictOf(facts);
+    const rows = hasWinner(scenario) ? [] : summaryRows(facts, verdict);
+    const caveats = caveatRows(verdict).map(([label], i): SummaryRow => [
+      label,
+      [verdict.caveats[i]!.fact],
+    ]);
+    return { metadata, blocks, outcome, knownWords, verdict, rows, caveats };
   } catch (error) {
     // The engine may have wrapped the recorder's error as a failure of the protocol.
     throw recording.isTruncated ? new InvalidValueError(TOO_LARGE) : error;

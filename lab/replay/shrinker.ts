@@ -8,7 +8,7 @@ import { canApplyCrashes } from "../../lib/faults/permanent_crashes.ts";
 import { namedSources, overlapOf, rangeName } from "../../lib/robot_list.ts";
 import { parseRule, restrictPlan } from "../../lib/faults/restrict_plan.ts";
 import { topologyProblem, type FileTopology, Graph } from "../../lib/gossip/topology.ts";
-import { CONVERGENCE, DIED_OUT } from "../invariants/convergence.ts";
+import { DIED_OUT } from "../invariants/convergence.ts";
 import { roundsAllowed } from "../simulator/swarm.ts";
 import { DEFAULT_SCENARIO, type RobotScenario, type SkippedTick } from "../simulator/scenario.ts";
 import {
@@ -17,7 +17,7 @@ import {
   smallerNumbers,
   type Trials,
 } from "../../lib/simulation/delta_debugging.ts";
-import { OBSERVER } from "../../lib/simulation/exceptions.ts";
+import { OBSERVER, CONVERGENCE } from "../../lib/simulation/exceptions.ts";
 import { simplerRules } from "../../lib/simulation/shrink_rules.ts";
 import {
   type FailingScenario,

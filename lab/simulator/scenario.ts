@@ -15,6 +15,7 @@ import {
   type PlainSettings,
 } from "../../robots/settings.ts";
 import type { Latency, NetworkSettings } from "../../lib/gossip/network.ts";
+import { convergenceRounds } from "../../lib/gossip/spread_rounds.ts";
 
 /** A gossip tick that is skipped because it is not needed to reproduce a failure. */
 export interface SkippedTick {
@@ -113,15 +114,6 @@ export const DEFAULT_SCENARIO: RobotScenario = {
   faultsMs: 0,
   convergenceRoundsMax: convergenceRounds(SETTINGS.robots.default),
 };
-
-/**
- * Returns the deadline on a complete graph, in gossip periods after faults end. Push-pull needs
- * about log2(n) rounds. Pull-only gossip can need three times as many (the worst case in a million
- * runs). The deadline also includes the time that robots wait before reporting that they are done.
- */
-export function convergenceRounds(robots: number): number {
-  return 40 + 10 * Math.ceil(Math.log2(Math.max(robots, 2)));
-}
 
 /**
  * Returns how far declared sizes can extend the time limit of a run whose faults never end. The rest of

@@ -8,7 +8,7 @@
 import { KeyedRandom } from "../../lib/random.ts";
 import { publishAtMs, streamEndMs } from "../../lib/gossip/deliveries.ts";
 import { MESSAGES_PER_EXCHANGE } from "../../lib/gossip/measurements.ts";
-import { spreadRoundsMax } from "../../lib/gossip/spread_rounds.ts";
+import { spreadRoundsMax, convergenceRounds } from "../../lib/gossip/spread_rounds.ts";
 import { buildGraph } from "../../lib/gossip/topology.ts";
 import type { AntiEntropyParameters, Exchange } from "../../robots/protocols/anti_entropy.ts";
 import { defaultCopies } from "../../robots/secret/distribute.ts";
@@ -27,7 +27,7 @@ import {
 } from "../../lib/faults/plan.ts";
 import { VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
 import { SwarmRandom } from "../../lib/simulation/swarm_random.ts";
-import { convergenceRounds, type RobotScenario, storedEdgesMax } from "./scenario.ts";
+import { type RobotScenario, storedEdgesMax } from "./scenario.ts";
 import { drawRule, withRandomWindow } from "../../lib/simulation/swarm_rules.ts";
 import {
   fixedLengthMs,

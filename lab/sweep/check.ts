@@ -12,20 +12,22 @@ import { countSeeds, type Series } from "../../lib/simulation/seeds.ts";
 import { shrink, type Shrinker, type ShrunkScenario } from "../../lib/simulation/shrink.ts";
 import { driveAsync } from "../../lib/simulation/shrinking.ts";
 import { LONG_RUN_MS, type ProgressView } from "../../ui/terminal/progress.ts";
-import { type EvidenceCheck, whySweepIsInconclusive } from "./inconclusive.ts";
+import type { RunVerdict } from "../../lib/gossip/result.ts";
+import type { JudgedTally } from "../../results/judged_tally.ts";
 import { SimThread, type SimThreadOptions, WorkerExitError } from "./sim_thread.ts";
 import { sweep, type SweepOptions, type SweepResult } from "./sweep.ts";
 
 const SHRINK_TIMEOUT_MS = 60_000;
 
 /** A simulator, and the way in which its runs are judged, shrunk and saved. */
-export interface CheckTarget<S> extends SimThreadOptions {
+export interface CheckTarget<S, T extends JudgedTally = JudgedTally> extends SimThreadOptions {
   /** The settings from which the simulator's module derives each scenario. */
   readonly series: Series;
   /** Maximum number of seeds that a worker gets at a time. */
   readonly chunkSeedsMax: number;
-  readonly checkEvidence: EvidenceCheck;
   readonly shrinker: Shrinker<S>;
+  /** Returns an empty tally, which gives the verdict on the runs that are added to it. */
+  createTally(): T;
   scenarioOf(seed: string): S;
   /** Throws a `UserError` if the sweep has shown that its input is unusable. */
   checkResult?(result: SweepResult): void;
@@ -47,10 +49,10 @@ interface SeedCheckOptions extends Pick<
   readonly onLongRun?: (text: string) => void;
 }
 
-/** The result of a sweep, with its first failure or the reason why it is inconclusive. */
-export interface CheckedSweep<S> extends SweepResult {
+/** The result of a sweep, with its verdict and its first failure. */
+export interface CheckedSweep<S, T extends JudgedTally = JudgedTally> extends SweepResult<T> {
   readonly shrunk: ShrunkScenario<S> | undefined;
-  readonly inconclusive: string | undefined;
+  readonly verdict: RunVerdict;
 }
 
 /** A failure that was saved as a replay file. */
@@ -59,40 +61,36 @@ export interface SavedFailure<S> extends ShrunkScenario<S> {
 }
 
 /** A checked sweep whose failure, if any, was saved. */
-export interface SweepReport<S> extends CheckedSweep<S> {
+export interface SweepReport<S, T extends JudgedTally = JudgedTally> extends CheckedSweep<S, T> {
   readonly failure: SavedFailure<S> | undefined;
 }
 
 /** Runs the seeds, and shrinks the first failure. @throws UserError from `target.checkResult`. */
-export async function checkSeeds<S extends Scenario>(
-  target: CheckTarget<S>,
+export async function checkSeeds<S extends Scenario, T extends JudgedTally>(
+  target: CheckTarget<S, T>,
   options: SeedCheckOptions,
-): Promise<CheckedSweep<S>> {
+): Promise<CheckedSweep<S, T>> {
   const { seeds, durationMs, progress } = options;
   const total = countSeeds(seeds);
   let latest = { done: 0, atMs: 0 };
-  const result = await sweep({
-    ...options,
-    ...target,
-    onProgress: ({ done, failures, elapsedMs, running }) => {
-      if (done !== latest.done) latest = { done, atMs: elapsedMs };
-      const rounds = elapsedMs - latest.atMs >= LONG_RUN_MS && describeCurrentRounds(running);
-      const note = [rounds, failures > 0 && pluralize(failures, "failure")]
-        .filter(Boolean)
-        .join(", ");
-      progress?.show({ done, total, elapsedMs, durationMs, noun: "seed", ...(note && { note }) });
-      if (rounds)
-        options.onLongRun?.(`${formatThousands(done)} of ${pluralize(total, "seed")}, ${note}`);
-    },
-  });
+  const onProgress: SweepOptions["onProgress"] = ({ done, failures, elapsedMs, running }) => {
+    if (done !== latest.done) latest = { done, atMs: elapsedMs };
+    const rounds = elapsedMs - latest.atMs >= LONG_RUN_MS && describeCurrentRounds(running);
+    const note = [rounds, failures > 0 && pluralize(failures, "failure")]
+      .filter(Boolean)
+      .join(", ");
+    progress?.show({ done, total, elapsedMs, durationMs, noun: "seed", ...(note && { note }) });
+    if (rounds)
+      options.onLongRun?.(`${formatThousands(done)} of ${pluralize(total, "seed")}, ${note}`);
+  };
+  const result = await sweep({ ...options, ...target, onProgress }, target.createTally());
   target.checkResult?.(result);
   const [first] = result.tally.found;
   const shrunk =
     first === undefined || [DETERMINISTIC, NO_ESCAPE].includes(first.violation.checker)
       ? undefined
       : await shrinkFailure(target, target.scenarioOf(first.seed), options);
-  const inconclusive = whySweepIsInconclusive(target.checkEvidence, result.tally);
-  return { ...result, shrunk, inconclusive };
+  return { ...result, shrunk, verdict: result.tally.verdict(result.died) };
 }
 
 /** Writes a replay file. @throws UserError if that fails. */

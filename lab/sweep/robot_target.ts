@@ -22,7 +22,7 @@ import { ROBOT_SHRINKER } from "../replay/shrinker.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
 import { scenarioOf } from "../simulator/series.ts";
 import type { CheckTarget } from "./check.ts";
-import { robotEvidenceCheck } from "./inconclusive.ts";
+import { GossipTally, type GossipTallyOptions } from "../../results/gossip_tally.ts";
 import { heapMbOf, type SimulationPlan } from "./plan.ts";
 import type { SweepResult } from "./sweep.ts";
 
@@ -33,7 +33,8 @@ const CHUNK_ROBOTS_MAX = 10_000;
 export function robotTarget(
   { series, protocolSource }: SimulationPlan,
   repeatCommand: (seed: string) => string,
-): CheckTarget<RobotScenario> {
+  options: GossipTallyOptions = {},
+): CheckTarget<RobotScenario, GossipTally> {
   const { base } = series;
   return {
     series,
@@ -42,7 +43,7 @@ export function robotTarget(
     robots: base.robots,
     chunkSeedsMax: Math.floor(CHUNK_ROBOTS_MAX / base.robots),
     shrinker: ROBOT_SHRINKER,
-    checkEvidence: robotEvidenceCheck(base),
+    createTally: () => new GossipTally(base, { ...options, isSwarm: series.swarm !== undefined }),
     scenarioOf: (seed) => scenarioOf({ ...series, seed }, 0),
     checkResult: (result) => checkProtocolResult(base, result, repeatCommand),
     describeSize,

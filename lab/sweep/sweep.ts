@@ -6,8 +6,9 @@
 import type { PartialRun } from "../../lib/gossip/observation.ts";
 import { NO_ESCAPE } from "../../lib/simulation/exceptions.ts";
 import { countSeeds, seedOf, type SeedRange, type Series } from "../../lib/simulation/seeds.ts";
-import { Tally, type TallyData } from "../../lib/simulation/tally.ts";
+import type { Tally } from "../../lib/simulation/tally.ts";
 import { SimThread, type SimThreadOptions, WorkerExitError } from "./sim_thread.ts";
+import type { SeedRun } from "./task.ts";
 
 /**
  * Maximum number of seeds per chunk of work. Small chunks finish in a fraction of a second, which
@@ -54,9 +55,9 @@ export interface SweepProgress {
   readonly running: readonly PartialRun[];
 }
 
-export interface SweepResult {
+export interface SweepResult<T extends Tally = Tally> {
   /** Statistics for all seeds before {@linkcode next}. */
-  readonly tally: Tally;
+  readonly tally: T;
   /** First unfinished seed; absent if the sweep completed. */
   readonly next?: number;
   /** The run of that seed, if the abort has ended it. The tally does not include it. */
@@ -74,19 +75,19 @@ interface Chunk {
   readonly count: number;
 }
 
-/** Runs all seeds and aggregates their outcomes. */
-export function sweep(options: SweepOptions): Promise<SweepResult> {
-  return new Sweep(options).run();
+/** Runs all seeds, and adds their outcomes to `tally` in order, whatever the number of workers. */
+export function sweep<T extends Tally>(options: SweepOptions, tally: T): Promise<SweepResult<T>> {
+  return new Sweep(options, tally).run();
 }
 
-class Sweep {
+class Sweep<T extends Tally> {
   readonly #options: SweepOptions;
-  readonly #tally = new Tally();
+  readonly #tally: T;
   readonly #startMs = performance.now();
   readonly #chunkSeeds: number;
   readonly #threads: SimThread[] = [];
   /** Chunks completed out of order, buffered until all earlier chunks finish. */
-  readonly #outOfOrder = new Map<number, { done: number; tally: TallyData }>();
+  readonly #outOfOrder = new Map<number, readonly SeedRun[]>();
   /** First seed not yet assigned to a worker. */
   #unassigned: number;
   /** First seed whose result has not yet been added to the statistics. */
@@ -97,9 +98,10 @@ class Sweep {
   #stopping = false;
   #stopTimer: NodeJS.Timeout | undefined;
 
-  constructor(options: SweepOptions) {
+  constructor(options: SweepOptions, tally: T) {
     const { seeds, jobs, chunkSeedsMax = Infinity } = options;
     this.#options = options;
+    this.#tally = tally;
     this.#unassigned = seeds.first;
     this.#next = seeds.first;
     this.#chunkSeeds = Math.max(
@@ -112,7 +114,7 @@ class Sweep {
     );
   }
 
-  async run(): Promise<SweepResult> {
+  async run(): Promise<SweepResult<T>> {
     const { jobs, seeds, signal, onProgress } = this.#options;
     const stop = (): void => this.#stop();
     signal?.addEventListener("abort", stop);
@@ -155,8 +157,8 @@ class Sweep {
     for (let chunk = this.#nextChunk(); chunk !== undefined; chunk = this.#nextChunk()) {
       try {
         const { series } = this.#options;
-        const { done, tally } = await thread.perform<"seeds">({ kind: "seeds", series, ...chunk });
-        this.#onChunkDone(chunk, done, tally);
+        const { runs } = await thread.perform<"seeds">({ kind: "seeds", series, ...chunk });
+        this.#onChunkDone(chunk, runs);
       } catch (error) {
         if (!(error instanceof WorkerExitError)) throw error;
         if (this.#stopping) this.#interrupted.set(chunk.first + thread.done, thread.unfinished);
@@ -181,14 +183,12 @@ class Sweep {
     return { first, count };
   }
 
-  #onChunkDone({ first }: Chunk, done: number, tally: TallyData): void {
-    this.#outOfOrder.set(first, { done, tally });
-    for (;;) {
-      const ready = this.#outOfOrder.get(this.#next);
-      if (ready === undefined || ready.done === 0) return;
+  #onChunkDone({ first }: Chunk, runs: readonly SeedRun[]): void {
+    this.#outOfOrder.set(first, runs);
+    for (let ready; (ready = this.#outOfOrder.get(this.#next))?.length;) {
       this.#outOfOrder.delete(this.#next);
-      this.#tally.merge(ready.tally);
-      this.#next += ready.done;
+      for (const run of ready) this.#tally.add(...run);
+      this.#next += ready.length;
     }
   }
 
@@ -218,7 +218,7 @@ class Sweep {
 
   #done(): number {
     const inOrder = this.#next - this.#options.seeds.first;
-    const outOfOrder = [...this.#outOfOrder.values()].reduce((sum, { done }) => sum + done, 0);
+    const outOfOrder = [...this.#outOfOrder.values()].reduce((sum, { length }) => sum + length, 0);
     const inProgress = this.#threads.reduce((sum, thread) => sum + thread.done, 0);
     return inOrder + outOfOrder + inProgress;
   }

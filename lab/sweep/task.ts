@@ -8,7 +8,6 @@ import type { ObservedRound } from "../../lib/gossip/observation.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { Scenario } from "../../lib/simulation/scenario.ts";
 import type { Series } from "../../lib/simulation/seeds.ts";
-import type { TallyData } from "../../lib/simulation/tally.ts";
 
 export type SimulationTask =
   /**
@@ -38,9 +37,12 @@ export type SimulationTask =
       readonly protocolSource: ProtocolSource | undefined;
     };
 
+/** One run of a sweep, with the arguments of `Tally.add`. */
+export type SeedRun = readonly [Pick<Scenario, "seed" | "plan">, SimulationOutcome];
+
 /** A worker's response to a {@linkcode SimulationTask}. Its `kind` matches the task's `kind`. */
 export type TaskResult =
-  | { readonly kind: "seeds"; readonly done: number; readonly tally: TallyData }
+  | { readonly kind: "seeds"; readonly runs: readonly SeedRun[] }
   | { readonly kind: "one"; readonly outcome: SimulationOutcome }
   | { readonly kind: "measure"; readonly outcome: SimulationOutcome };
 

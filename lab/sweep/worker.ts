@@ -12,11 +12,14 @@ import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { Scenario } from "../../lib/simulation/scenario.ts";
 import type { SimulateOptions } from "../simulator/simulate.ts";
 import { loadSimulator } from "./load_simulator.ts";
-import { Tally } from "../../lib/simulation/tally.ts";
+import { PROTOCOL_ERROR } from "../../lib/simulation/exceptions.ts";
+import { describeMissedWords } from "../../results/caveats.ts";
+import type { RobotScenario } from "../simulator/scenario.ts";
 import type { Series } from "../../lib/simulation/seeds.ts";
 import {
   NO_ROUND,
   type ObservedRounds,
+  type SeedRun,
   type TaskResult,
   SIGNAL,
   type SimulationTask,
@@ -57,12 +60,17 @@ async function run(task: SimulationTask): Promise<TaskResult> {
     const settings = { ...options, checked, ...(checksShow && { checksShow, onShown() {} }) };
     return { kind: "one", outcome: await trialAsync(scenario, simulate, settings) };
   }
-  const outcome = await watchedTrial(scenarioOf(task.series, task.seed), {
-    protocolModule: moduleOf(task.protocolSource),
-    checked: false,
-    untilCoverage: task.untilCoverage,
-  });
-  return { kind: "measure", outcome };
+  const setup = scenarioOf(task.series, task.seed) as RobotScenario;
+  const { untilCoverage } = task;
+  const protocolModule = moduleOf(task.protocolSource);
+  const outcome = await watchedTrial(setup, { protocolModule, checked: false, untilCoverage });
+  const { result } = outcome;
+  if (result?.ending.kind === "stopped" || !describeMissedWords({ setup, result }))
+    return { kind: "measure", outcome };
+  // Only the checkers can tell whether the run has broken its promise, as they do in `sim`.
+  const mayBeBroken = setup.heal !== false || result?.diedOut;
+  const checked = mayBeBroken ? await watchedTrial(setup, { protocolModule }) : outcome;
+  return { kind: "measure", outcome: { ...outcome, violations: checked.violations } };
 }
 
 /** Runs a scenario, and lets the main thread follow it. */
@@ -94,14 +102,17 @@ function moduleOf(source: ProtocolSource | undefined): ProtocolModule | undefine
 }
 
 async function runSeeds(series: Series, first: number, count: number): Promise<TaskResult> {
-  const tally = new Tally();
-  let done = 0;
+  const runs: SeedRun[] = [];
   Atomics.store(shared, SIGNAL.done, 0);
-  while (done < count && !tally.protocolError && Atomics.load(shared, SIGNAL.stop) === 0) {
-    const scenario = scenarioOf(series, first + done);
-    tally.add(scenario, await watchedTrial(scenario));
-    done += 1;
-    Atomics.store(shared, SIGNAL.done, done);
+  while (runs.length < count && Atomics.load(shared, SIGNAL.stop) === 0) {
+    const scenario = scenarioOf(series, first + runs.length);
+    const { lines: _, ...outcome } = await watchedTrial(scenario);
+    // Only a sweep of one run shows its curve, and posting the others would take too long.
+    if (runs.length > 0 && outcome.result?.observation)
+      Object.assign(outcome.result.observation, { curve: [] });
+    const { seed, plan } = scenario;
+    Atomics.store(shared, SIGNAL.done, runs.push([{ seed, ...(plan && { plan }) }, outcome]));
+    if (outcome.violations[0]?.checker === PROTOCOL_ERROR) break;
   }
-  return { kind: "seeds", done, tally };
+  return { kind: "seeds", runs };
 }

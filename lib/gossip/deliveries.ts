@@ -284,27 +284,6 @@ export function describeStream(stream: WordStream, wordCount: number): string {
   return `${pluralize(wordCount, "word")}, one every ${formatDuration(stream.everyMs)}${warmUp}, cool-down ${formatDuration(stream.coolDownMs)}`;
 }
 
-/** Returns a note if no message of a stream carried a word. After an early end, none may have been due. */
-export function describeNoWordSent(
-  { hasEndedEarly }: Pick<DeliveryMeasurements, "hasEndedEarly">,
-  payloadMessages: number,
-): string | undefined {
-  if (payloadMessages > 0 || hasEndedEarly) return undefined;
-  return 'no word was ever sent; a protocol gets each word to publish in onMessage, as a message named "publish"';
-}
-
-/** Says which figures of a stream depend on where it ended, or returns `undefined` if none does. */
-export function describeCutOff({
-  isCutOff,
-  hasEndedEarly,
-  delivered,
-}: Pick<DeliveryMeasurements, "isCutOff" | "hasEndedEarly" | "delivered">): string | undefined {
-  if (!isCutOff) return undefined;
-  const bounds = delivered < 1 ? "delivered is a lower bound" : "the costs are not final";
-  if (hasEndedEarly) return `the run ended early, while gossip was still under way, so ${bounds}`;
-  return `gossip was still under way at the end, so ${bounds}; raise --cool-down (a protocol file with onTick also needs isIdle)`;
-}
-
 /** Returns the reason for the ending of a stream that has run to its end. */
 export function describeStreamEnd({ coolDownMs }: WordStream): string {
   return `measured until ${formatDuration(coolDownMs)} after the last word`;
@@ -315,16 +294,14 @@ export function describeDeliveries(
   deliveries: Omit<DeliveryMeasurements, "coverageMs" | "totals">,
 ): [label: string, text: string][] {
   const { expected, count, p50Ms, p99Ms, duplicates, bytes } = deliveries;
-  const { undeliveredWords, isCutOff, hasEndedEarly } = deliveries;
-  const lost =
-    undeliveredWords > 0 ? `; ${pluralize(undeliveredWords, "word")} had no delivery` : "";
+  const { isCutOff, hasEndedEarly } = deliveries;
   // After an early end, the youngest words have had too little time to tell any higher latency.
   const late = !isCutOff ? "not reached" : hasEndedEarly ? "unknown" : "not reached by the end";
   const [median, p99] = [p50Ms, p99Ms].map((ms) => (ms === null ? late : formatLatency(ms)));
   const rows: [string, string][] = [
     [
       "delivered",
-      `${formatDelivered(deliveries)} (${formatThousands(count)} of ${formatThousands(expected)})${lost}`,
+      `${formatDelivered(deliveries)} (${formatThousands(count)} of ${formatThousands(expected)})`,
     ],
     ["latency", `median ${median}, 99th percentile ${p99}`],
   ];
@@ -332,8 +309,7 @@ export function describeDeliveries(
     const cost = `${duplicates.toFixed(2)} duplicates and ${formatThousands(Math.round(bytes))} bytes per delivery`;
     rows.push(["cost", isCutOff ? `${cost} so far` : cost]);
   }
-  const cutOff = describeCutOff(deliveries);
-  return cutOff === undefined ? rows : [...rows, ["cut off", cutOff]];
+  return rows;
 }
 
 /** Formats the delivered fraction so that only all deliveries are `100%`, and marks a lower bound. */

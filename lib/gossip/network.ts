@@ -400,9 +400,8 @@ export function describeCongestion(counts: UploadCounts | undefined): string | u
       `${pluralize(saturated, "robot")} could not upload as fast as the stream required`,
     dropped > 0 && `full upload queues dropped ${pluralize(dropped, "message")}`,
     backlog > 0 && `the queues still held ${pluralize(backlog, "message")} at the end`,
-    dropped > 0 && "send fewer messages at once, or raise --bandwidth",
   ].filter(Boolean);
-  return symptoms.length > 0 ? `the bandwidth was exceeded: ${symptoms.join("; ")}` : undefined;
+  return symptoms.length > 0 ? `the bandwidth was exceeded: ${symptoms.join(", and ")}` : undefined;
 }
 
 const NUMBER = /^(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;

@@ -59,3 +59,12 @@ export function spreadRoundsMax(graph: Graph, options: SpreadBoundOptions): numb
   const exponent = Math.log(graph.size ** 2 / FAILURE_PROBABILITY);
   return Math.ceil(1.4 * meanRounds + 2 * hopRoundsMax * exponent);
 }
+
+/**
+ * Returns the deadline on a complete graph, in gossip periods after faults end. Push-pull needs
+ * about log2(n) rounds. Pull-only gossip can need three times as many (the worst case in a million
+ * runs). The deadline also includes the time that robots wait before reporting that they are done.
+ */
+export function convergenceRounds(robots: number): number {
+  return 40 + 10 * Math.ceil(Math.log2(Math.max(robots, 2)));
+}

@@ -20,6 +20,9 @@ export const PROTOCOL_ERROR = "protocol_error";
 /** Checker name of a violation that a protocol's observer has declared. */
 export const OBSERVER = "observer";
 
+/** Checker name of a broken promise of convergence. */
+export const CONVERGENCE = "convergence";
+
 /** Checker name of a supervised program that keeps failing after the faults have ended. */
 export const NO_CRASH_LOOP = "no_crash_loop";
 

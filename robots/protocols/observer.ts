@@ -34,7 +34,7 @@ import { ProtocolError } from "./runner.ts";
 export const RESERVED_NAMES: ReadonlySet<string> = new Set([
   ...CURVE_COLUMNS,
   ...listSettings().map(settingColumn),
-  ..."mode status cut_off overload survivors directory command".split(" "),
+  ..."mode status run_verdict cut_off overload survivors directory command".split(" "),
   ..."uploads_dropped uploads_backlog uploads_saturated declared_sizes".split(" "),
   ..."rounds messages_per_robot bytes_per_robot".split(" "),
 ]);

@@ -7,7 +7,7 @@ import { conflictingSettings, findUnfinishedRun } from "../../coordinator/lifecy
 import { CoordinatorStore } from "../../coordinator/lifecycle/coordinator_store.ts";
 import { readKeptResults } from "../../coordinator/results/kept_results.ts";
 import { Host } from "../../coordinator/host/host.ts";
-import { STOPPED } from "../../coordinator/results/run_result.ts";
+import { STOPPED } from "../../coordinator/results/run_facts.ts";
 import type { RunView } from "../../coordinator/terminal/run_view.ts";
 import type { RunOptions } from "../../coordinator/options.ts";
 import { Run } from "../../coordinator/run.ts";
@@ -25,6 +25,7 @@ import { eventually } from "../support/eventually.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 import { freshRun, redisUrl, startRedis } from "../support/redis.ts";
 import { RUN_CONFIG } from "../support/run_config.ts";
+import { causesOf } from "../../results/verdict.ts";
 
 const TIMEOUT_MS = 600_000;
 const SIGINT = { cause: "interrupted", reason: "interrupted by SIGINT" } as const;
@@ -113,7 +114,12 @@ async function setUp(overrides: Overrides = {}) {
         return undefined;
       }),
     perform() {
-      const outcome = run.perform();
+      const outcome = run.perform().then(({ facts: { real }, ...rest }) => ({
+        ...rest,
+        result: real.result,
+        problems: causesOf(rest.verdict).map(({ fact }) => fact),
+        warnings: real.warnings,
+      }));
       onTestFinished(async () => {
         run.interrupt(STOPPED);
         await outcome.catch(() => {});

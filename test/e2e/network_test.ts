@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import type { RunResult } from "../../coordinator/results/run_result.ts";
+import type { RunResult } from "../../results/run_result.ts";
 import { linkLatency } from "../../lib/gossip/network.ts";
 import { PACKAGE_ROOT } from "../../lib/platform/paths.ts";
 import { experiment } from "../cli/experiment/support.ts";

@@ -13,7 +13,7 @@ import { randomSeed, seedRangeOf, seedsOption } from "../../cli/shared/seed_flag
 import { commandLine } from "../../cli/shared/shared_options.ts";
 import { durationOption, integerInRange } from "../../cli/shared/values.ts";
 import { addSweepOptions } from "../../cli/sim/command.ts";
-import { describeIdleRules, type EvidenceCheck } from "../../lab/sweep/inconclusive.ts";
+import { EvidenceTally } from "../../results/judged_tally.ts";
 import { checkReplayOptions, replayRun, traceRun } from "../../cli/sim/replay.ts";
 import { field, replayLine, summaryJson, summaryLines } from "../../cli/sim/report.ts";
 import { checkRobotNames } from "../../lab/sweep/plan.ts";
@@ -165,6 +165,7 @@ async function runDeployment(
     return replayRun(
       replay,
       await loadTraced(simulator, flags),
+      new EvidenceTally(() => undefined),
       describeSize(replay.scenario),
       flags,
     );
@@ -175,15 +176,18 @@ async function runDeployment(
   const request = await checkSeeds(command, flags);
   const series = { ...request.series, system, nodes, faultsMs: faultMs, plan };
   // Use the total, because random faults can keep every node down in an occasional seed.
-  const checkEvidence: EvidenceCheck = (tally) =>
-    new Map(tally.counters).get(OPERATIONS_COUNTER) === 0
-      ? "no client operation ran; increase --fault-duration"
-      : plan && describeIdleRules(plan, tally);
+  const createTally = (): EvidenceTally =>
+    new EvidenceTally((tally) => {
+      if (new Map(tally.counters).get(OPERATIONS_COUNTER) === 0)
+        return "no client operation ran; increase --fault-duration";
+      const idle = plan ? tally.idleRules(plan) : [];
+      return idle.length > 0 ? `a requested fault never fired: ${idle.join("; ")}` : undefined;
+    });
   if (flags.trace === true)
     return traceRun(
       scenarioOf(series, 0),
       await loadTraced(simulator, flags),
-      checkEvidence,
+      createTally(),
       flags,
     );
   return sweepSystem(command, flags, request, {
@@ -191,7 +195,7 @@ async function runDeployment(
     series,
     chunkSeedsMax: 1,
     shrinker: DEPLOYMENT_SHRINKER,
-    checkEvidence,
+    createTally,
     scenarioOf: (seed) => scenarioOf({ ...series, seed }, 0),
     describeSize,
     replayText: ({ scenario, violation, trace }) =>

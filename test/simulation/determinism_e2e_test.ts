@@ -17,6 +17,7 @@ import { firstDifference, recordRun } from "./first_difference.ts";
 import { hashesOf } from "./hashes.ts";
 import { scenarioOfSeed } from "./series.ts";
 import { runs } from "../support/runs.ts";
+import { Tally } from "../../lib/simulation/tally.ts";
 
 const SEEDS = Number(process.env["HEARSAY_TEST_SEEDS"] ?? runs(20, 300));
 
@@ -102,8 +103,8 @@ describe("trace hash", () => {
     async () => {
       const series: RobotSeries = { base: DEFAULT_SCENARIO, swarm: { fixed: [] } };
       const seeds = { first: 1, last: SEEDS };
-      const one = await sweep({ series, seeds, jobs: 1 });
-      const three = await sweep({ series, seeds, jobs: 3 });
+      const one = await sweep({ series, seeds, jobs: 1 }, new Tally());
+      const three = await sweep({ series, seeds, jobs: 3 }, new Tally());
       expect(one.tally.traceHash).toMatch(/^[0-9a-f]{16}$/);
       expect(three.tally.traceHash).toBe(one.tally.traceHash);
       expect(three.tally).toEqual(one.tally);

@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { onTestFinished } from "vitest";
 
-import type { RunResult } from "../../coordinator/results/run_result.ts";
+import type { RunResult } from "../../results/run_result.ts";
 import { LONG_TIMEOUT } from "./long_timeout.ts";
 import { redisUrl } from "./redis.ts";
 

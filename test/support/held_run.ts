@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { expect, vi } from "vitest";
 
-import type { RunResult } from "../../coordinator/results/run_result.ts";
+import type { RunResult } from "../../results/run_result.ts";
 import { primaries, type RedisClient } from "../../redis/client.ts";
 import { runKeys } from "../../robots/redis/keys.ts";
 import { unblockClaims } from "./blocked_run.ts";

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import type { RunResult } from "../../../coordinator/results/run_result.ts";
+import type { RunResult } from "../../../results/run_result.ts";
 import { mean } from "../../../tools/statistics.ts";
 import { hearsay, startHearsay, tempDirectory } from "../../support/hearsay.ts";
 import { waitFor } from "../../support/mesh_command.ts";

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import { openRunPage } from "../../../coordinator/page/run_page.ts";
 import { RunTally } from "../../../coordinator/progress/run_tally.ts";
-import type { RunResult } from "../../../coordinator/results/run_result.ts";
+import type { RunResult } from "../../../results/run_result.ts";
 import { frame } from "../../../coordinator/terminal/frame.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { encodeReceipt } from "../../../lib/gossip/deliveries.ts";

@@ -8,7 +8,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { ownRelease } from "../../../coordinator/host/release.ts";
 import { type MonitorSources, RunMonitor } from "../../../coordinator/lifecycle/monitor.ts";
 import { Termination } from "../../../coordinator/lifecycle/termination.ts";
-import { STOPPED } from "../../../coordinator/results/run_result.ts";
+import { STOPPED } from "../../../coordinator/results/run_facts.ts";
 import type { RunDisplay } from "../../../coordinator/terminal/run_view.ts";
 import type { RunContext } from "../../../coordinator/lifecycle/setup.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";

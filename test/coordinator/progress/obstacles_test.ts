@@ -5,7 +5,7 @@ import {
   type SupervisionState,
 } from "../../../coordinator/progress/obstacles.ts";
 import { describeDown, describeObstacle } from "../../../coordinator/progress/progress_text.ts";
-import { explainTimeout } from "../../../coordinator/results/run_result.ts";
+import { explainTimeout } from "../../../coordinator/results/run_facts.ts";
 import { RunTally } from "../../../coordinator/progress/run_tally.ts";
 import { createShares } from "../../../coordinator/lifecycle/shares.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";

@@ -60,6 +60,9 @@ function summaryOf(
     [[]],
   );
   return {
+    status: "passed",
+    answer: "20 of 20 runs converged",
+    caveats: [],
     command: "hearsay experiment --seeds 20",
     settings: ["1 word", "interval 100ms"],
     targetCoverage: 1,

@@ -13,7 +13,7 @@ import { curveCsv } from "../../../lib/gossip/observation.ts";
 import { robotName } from "../../../lib/ids.ts";
 import { PACKAGE_ROOT } from "../../../lib/platform/paths.ts";
 import { shrink } from "../../../lib/simulation/shrink.ts";
-import { Tally } from "../../../lib/simulation/tally.ts";
+import { GossipTally } from "../../../results/gossip_tally.ts";
 import { encodeMessage } from "../../../robots/engine/envelope.ts";
 import { Draft } from "../../../robots/engine/message.ts";
 import { compileProtocol } from "../../../robots/protocols/compile.ts";
@@ -623,12 +623,10 @@ test("shrinks a violation's robots, faults and rounds, and keeps to the same vio
 });
 
 test("averages the final values of a sweep exactly, over the runs that have them", () => {
-  const tally = new Tally();
+  const tally = new GossipTally(run(fileWith("{}")).scenario);
   for (const value of ["1e300", "-3e-300", "undefined", "-1e300"]) {
     const { scenario, outcome } = run(fileWith(`{ a: ${value} }`));
-    const part = new Tally();
-    part.add(scenario, outcome);
-    tally.merge(structuredClone(part));
+    tally.add(scenario, outcome);
   }
   expect(tally.totals.observation).toMatchObject({
     values: { a: -3e-300 / 3 },

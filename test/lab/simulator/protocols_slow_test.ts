@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 
 import { scenarioOf } from "../../../lab/simulator/series.ts";
-import { Tally } from "../../../lib/simulation/tally.ts";
+import { GossipTally } from "../../../results/gossip_tally.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import { swarmScenario } from "../../../lab/simulator/swarm.ts";
@@ -26,12 +26,12 @@ function named(name: GeneratedTopology["name"]): TopologyChoice {
 }
 
 /** Runs seeds 1 to `count`, and expects each to end in time without a violation. */
-function sweep(settings: Partial<RobotScenario>, count: number, isSwarm = false): Tally {
+function sweep(settings: Partial<RobotScenario>, count: number, isSwarm = false): GossipTally {
   const series = {
     base: scenarioWith([], { robots: 10, words: 64, ...settings }),
     ...(isSwarm && { swarm: { fixed: [] } }),
   };
-  const tally = new Tally();
+  const tally = new GossipTally(series.base);
   for (let seed = 1; seed <= count; seed++) {
     const scenario = scenarioOf(series, seed);
     tally.add(scenario, simulate(scenario));

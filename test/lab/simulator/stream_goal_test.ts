@@ -9,8 +9,8 @@ import type { SimulationStep } from "../../../lab/simulator/step.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
 import { describeDeliveries } from "../../../lib/gossip/deliveries.ts";
 import { describeOverload } from "../../../lib/gossip/measurements.ts";
-import { Tally } from "../../../lib/simulation/tally.ts";
-import { describeShortWarmUp } from "../../../robots/protocols/choice.ts";
+import { GossipTally } from "../../../results/gossip_tally.ts";
+import { caveatsOf, caveatText } from "../../../results/verdict.ts";
 import { compileProtocol } from "../../../robots/protocols/compile.ts";
 import { needsStream } from "../../../robots/protocols/choice.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
@@ -38,7 +38,7 @@ function fileWith(handlers: string, promisesConvergence = false, upkeep = "[]"):
 }
 
 function warningOf(protocol: string): string | undefined {
-  return describeShortWarmUp(run({ protocol }).scenario);
+  return caveatsOf({ setup: run({ protocol }).scenario }).map(caveatText)[0];
 }
 
 function planOf(...rules: object[]): string {
@@ -108,7 +108,7 @@ describe("a stream", () => {
     );
     expect(results[1]).toMatchObject({ delivered: 0.75, p50Ms: expect.any(Number), p99Ms: null });
     expect(results[1]!.coverageMs).toHaveLength(75);
-    const tally = new Tally();
+    const tally = new GossipTally(results[0]!.scenario);
     for (const { scenario, outcome } of results) tally.add(scenario, outcome);
     expect(tally.totals.deliveries).toMatchObject({
       delivered: 0.875,

@@ -4,11 +4,8 @@ import { ROBOTS_MAX } from "../../../robots/settings.ts";
 import { endMsMax } from "../../../lab/simulator/limits.ts";
 import { VIRTUAL_MS_MAX } from "../../../lib/simulation/scenario.ts";
 import { robotScenario } from "../../../lab/replay/scenario_schema.ts";
-import {
-  convergenceRounds,
-  DEFAULT_SCENARIO,
-  type RobotScenario,
-} from "../../../lab/simulator/scenario.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
+import { convergenceRounds } from "../../../lib/gossip/spread_rounds.ts";
 import { type Adjustable, roundsAllowed, swarmScenario } from "../../../lab/simulator/swarm.ts";
 import { hash32 } from "../../../lib/random.ts";
 import { parsePlan } from "../../../lib/faults/parse_plan.ts";

@@ -7,7 +7,7 @@ import { expect, test } from "vitest";
 
 import type { RobotSeries } from "../../../lab/simulator/series.ts";
 import { sweep, type SweepOptions } from "../../../lab/sweep/sweep.ts";
-import { Tally } from "../../../lib/simulation/tally.ts";
+import { GossipTally } from "../../../results/gossip_tally.ts";
 import { NO_EXCEPTION } from "../../../lib/simulation/exceptions.ts";
 import { DEFAULT_SCENARIO } from "../../../lab/simulator/scenario.ts";
 import { swarmScenario } from "../../../lab/simulator/swarm.ts";
@@ -21,7 +21,7 @@ function series(content: Script = {}): RobotSeries {
 function fakeSweep(
   options: { series: RobotSeries } & Pick<SweepOptions, "seeds" | "jobs"> & Partial<SweepOptions>,
 ) {
-  return sweep({ simulator: FAKE_SIMULATOR, ...options });
+  return sweep({ simulator: FAKE_SIMULATOR, ...options }, new GossipTally(options.series.base));
 }
 
 test("a sweep on one or four threads gives the same results as a sequential loop", async () => {
@@ -29,13 +29,14 @@ test("a sweep on one or four threads gives the same results as a sequential loop
   const failing = [700, 5, 904];
   const one = await fakeSweep({ series: series({ failing }), seeds, jobs: 1 });
   const four = await fakeSweep({ series: series({ failing }), seeds, jobs: 4 });
-  const loop = new Tally();
+  const loop = new GossipTally(series({ failing }).base);
   for (let seed = seeds.first; seed <= seeds.last; seed++) {
     const scenario = { ...series({ failing }).base, seed: String(seed) };
     loop.add(scenario, simulate(scenario));
   }
   expect(one.tally).toEqual(loop);
   expect(four.tally).toEqual(loop);
+  expect([four.tally.totals, four.tally.verdict()]).toEqual([loop.totals, loop.verdict()]);
   expect(four.tally.traceHash).toBe(loop.traceHash);
   expect(four.tally.found.map(({ seed }) => seed)).toEqual(["5", "700"]);
   expect(four).not.toHaveProperty("next");
@@ -47,7 +48,7 @@ test("swarm mode randomizes faults per seed but preserves fixed settings", async
   const fixed = ["exchange"] as const;
   const { base } = series();
   const { tally } = await fakeSweep({ series: { base, swarm: { fixed } }, seeds, jobs: 2 });
-  const loop = new Tally();
+  const loop = new GossipTally(DEFAULT_SCENARIO);
   for (let seed = 1; seed <= 30; seed++) {
     const scenario = swarmScenario(base, String(seed), fixed);
     loop.add(scenario, simulate(scenario));
@@ -60,7 +61,7 @@ test("runs a single simulation with a non-numeric seed", async () => {
   const seeds = { first: 1, last: 1 };
   const { tally } = await fakeSweep({ series: { ...series(), seed: "9 x" }, seeds, jobs: 3 });
   const scenario = { ...series().base, seed: "9 x" };
-  const loop = new Tally();
+  const loop = new GossipTally(series().base);
   loop.add(scenario, simulate(scenario));
   expect(tally).toEqual(loop);
 });
@@ -116,10 +117,7 @@ test("an aborted sweep returns partial results and the seed to resume from", asy
     seeds: { first: next!, last: next! + 50 },
     jobs: 1,
   });
-  const both = new Tally();
-  both.merge(tally);
-  both.merge(rest.tally);
-  expect(both.runs).toBe(tally.runs + 51);
+  expect(rest.tally.runs).toBe(51);
 });
 
 test("runs no seeds if the signal is already aborted", async () => {

@@ -5,16 +5,13 @@ import { describe, expect, test } from "vitest";
 import { describeOverlap } from "../../../results/overlap.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
-import {
-  BUILT_IN_PROTOCOLS,
-  describeShortWarmUp,
-  needsStream,
-} from "../../../robots/protocols/choice.ts";
+import { BUILT_IN_PROTOCOLS, needsStream } from "../../../robots/protocols/choice.ts";
 import { compileProtocol } from "../../../robots/protocols/compile.ts";
 import * as builtIns from "../../../robots/protocols/mod.ts";
 import { readProtocolFile } from "../../../robots/protocols/read_file.ts";
 import type { SettingValues } from "../../../robots/settings.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
+import { caveatsOf } from "../../../results/verdict.ts";
 
 type Files = Record<string, string>;
 
@@ -300,7 +297,7 @@ describe("wrappers", () => {
   test("a wrapper gets the checks and warnings of its built-in protocol", () => {
     expect(() => planOf("gossipsub", {})).toThrow("without --publish-every");
     const early = planOf("gossipsub", { publishEveryMs: 100, warmUpMs: 0 });
-    expect(describeShortWarmUp(early)).toContain("before gossipsub has its mesh");
+    expect(caveatsOf({ setup: early })[0]?.fact).toContain("before gossipsub has its mesh");
     expect(describeOverlap(planOf("rumor", { gossipMs: 5 }))).toContain("exchanges overlap");
   });
 

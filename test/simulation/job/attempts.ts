@@ -6,7 +6,7 @@
  */
 import assert from "node:assert/strict";
 
-import type { RunResult } from "../../../coordinator/results/run_result.ts";
+import type { RunResult } from "../../../results/run_result.ts";
 import type { Simulation } from "../../../workbench/programs/mod.ts";
 import type { Observation } from "./observer_program.ts";
 import { type JobScenario, REDIS } from "./scenario.ts";

@@ -8,7 +8,7 @@ import { describe, expect, test } from "vitest";
 
 import { EARLY_CRASHES_MAX } from "../../../coordinator/policy/restart_policy.ts";
 import { simulate, type SimulationError } from "../../../workbench/programs/mod.ts";
-import type { RunResult } from "../../../coordinator/results/run_result.ts";
+import type { RunResult } from "../../../results/run_result.ts";
 import type { Rule } from "../../../lib/faults/plan.ts";
 import { writeProgram } from "../../workbench/programs/programs.ts";
 import { REQUIRES_SIM_REDIS } from "../../support/requirements.ts";

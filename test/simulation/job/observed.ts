@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 
-import type { RunResult } from "../../../coordinator/results/run_result.ts";
+import type { RunResult } from "../../../results/run_result.ts";
 import type { RunObservation } from "../../../lib/gossip/observation.ts";
 import { type JobScenario, OBSERVED_WORDS } from "./scenario.ts";
 

@@ -6,7 +6,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 
 import { openRunPage } from "../../../coordinator/page/run_page.ts";
-import type { RunResult } from "../../../coordinator/results/run_result.ts";
+import type { RunResult } from "../../../results/run_result.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
 import { finish, protocolWith, setUp } from "../../e2e/protocols/fixture.ts";
 import {

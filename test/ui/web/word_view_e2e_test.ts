@@ -9,7 +9,8 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { writeSimulationPage } from "../../../cli/sim/page.ts";
 import { RunTally } from "../../../coordinator/progress/run_tally.ts";
 import { RunReport } from "../../../coordinator/results/report.ts";
-import { resultOf as resultOfEnding } from "../../../coordinator/results/run_result.ts";
+import { GossipTally } from "../../../results/gossip_tally.ts";
+import { verdictOf } from "../../../results/verdict.ts";
 import type { SimulationStep } from "../../../lab/simulator/step.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
@@ -26,7 +27,7 @@ import {
 import { eventually } from "../../support/eventually.ts";
 import { hearsay, onSharedRedis, resultOf, tempDirectory } from "../../support/hearsay.ts";
 import { freshRun, openRedis, redisUrl } from "../../support/redis.ts";
-import { RUN_CONFIG } from "../../support/run_config.ts";
+import { finishedFacts, RUN_CONFIG } from "../../support/run_config.ts";
 import { REPORTED_WORDS_MAX } from "../../../lib/knowledge.ts";
 
 let browser: Browser;
@@ -64,7 +65,7 @@ async function realRun(flags: string, ...more: string[]) {
 
 async function simulatedRun(scenario: RobotScenario): Promise<Page> {
   const file = join(tempDirectory(), "report.html");
-  await writeSimulationPage(scenario, simulate, file, "hearsay sim");
+  await writeSimulationPage(scenario, simulate, file, "hearsay sim", new GossipTally(scenario));
   return open(file);
 }
 
@@ -323,7 +324,7 @@ it("does not guess how a killed robot got a word that it passed on", async () =>
     report.onEvent({ generation: 1, seq: i + 1, atMs: 15 * i, learned: toWordSet([0]), ...event });
   }
   const times = { startedAtMs: 30, startup: { durationMs: 30, absent: [] }, endedAtMs: 200 };
-  const result = resultOfEnding({
+  const facts = finishedFacts({
     ...config,
     ...times,
     end: { cause: "won" },
@@ -331,7 +332,7 @@ it("does not guess how a killed robot got a word that it passed on", async () =>
     tally: new RunTally(names),
   });
   const file = join(tempDirectory(), "report.html");
-  writeFileSync(file, await report.page(result, []));
+  writeFileSync(file, await report.page(facts, verdictOf(facts)));
   const page = await open(file);
   expect(await treeOf(page, 0)).toEqual([
     "r1 its share",

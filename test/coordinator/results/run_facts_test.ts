@@ -7,14 +7,15 @@ import { expect, test } from "vitest";
 import { RunTally } from "../../../coordinator/progress/run_tally.ts";
 import {
   explainTimeout,
-  describeConvergence,
-  problemsOf,
-  resultOf,
+  factsOf,
   type FinishedRun,
-} from "../../../coordinator/results/run_result.ts";
+} from "../../../coordinator/results/run_facts.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { measured } from "../terminal/views.ts";
 import { DEFAULT_PROTOCOL } from "../../../robots/protocols/choice.ts";
+import { summaryRows } from "../../../results/rows.ts";
+import { causesOf, verdictOf } from "../../../results/verdict.ts";
+import { RUN_CONFIG } from "../../support/run_config.ts";
 
 const SHA = "a".repeat(64);
 const OTHER_SHA = "b".repeat(64);
@@ -44,10 +45,9 @@ function finished(events: readonly HearsayEvent[], rest: Partial<FinishedRun> = 
     endedAtMs: 3000.4,
   };
   return {
+    ...RUN_CONFIG,
+    plan: { rules: [] },
     run: "x",
-    seed: "7",
-    robots: 2,
-    gossipMs: 100,
     secret,
     tally,
     end: { cause: "won" },
@@ -55,6 +55,9 @@ function finished(events: readonly HearsayEvent[], rest: Partial<FinishedRun> = 
     ...rest,
   };
 }
+
+const resultOf = (run: FinishedRun) => factsOf(run).real.result;
+const problemsOf = (run: FinishedRun) => causesOf(verdictOf(factsOf(run))).map(({ fact }) => fact);
 
 test("reports no problems when there is one winner and its file is correct", () => {
   expect(problemsOf(finished([claim, written]))).toEqual([]);
@@ -126,7 +129,7 @@ test.each<[string, FinishedRun, RegExp]>([
       written,
       { kind: "invariant-violated", robot: "r1", count: 1, reason: "a word must never change" },
     ]),
-    /^1 invariant violation\(s\), most recently: a word must never change$/,
+    /^1 invariant violation, most recently: a word must never change$/,
   ],
 ])("reports %s as a problem", (_name, run, problem) => {
   expect(problemsOf(run)).toEqual([expect.stringMatching(problem)]);
@@ -184,7 +187,7 @@ test("an interrupted run lists the interruption first and does not report the mi
   const violated: HearsayEvent = { kind: "invariant-violated", robot: "r1", count: 1, reason: "x" };
   expect(
     problemsOf(finished([violated], { end: { cause: "timeout", reason: interruption } })),
-  ).toEqual([interruption, "1 invariant violation(s), most recently: x"]);
+  ).toEqual([interruption, "1 invariant violation, most recently: x"]);
 });
 
 test("reports a double write if two robots wrote the file", () => {
@@ -194,23 +197,16 @@ test("reports a double write if two robots wrote the file", () => {
     tally.apply({ kind: "winner", robot });
     tally.apply({ kind: "written", robot, file: { path: "secret.txt", bytes: 3, sha256: "abc" } });
   }
-  const settings = {
-    run: "demo",
-    seed: "1",
-    gossipMs: 100,
-    robots: 2,
-    startedAtMs: 0,
-    protocol: DEFAULT_PROTOCOL,
-    startup: { durationMs: 2500, absent: [] },
-    endedAtMs: 1,
-  };
-  expect(problemsOf({ ...settings, secret, tally, end: { cause: "won" } })).toEqual([
+  expect(problemsOf(finished([], { secret, tally }))).toEqual([
     expect.stringContaining("double write: r1 and r2"),
   ]);
 });
 
-const reasonFor = (...events: HearsayEvent[]): string =>
-  describeConvergence(resultOf(finished(events)));
+function reasonFor(...events: HearsayEvent[]): string {
+  const facts = factsOf(finished(events));
+  const rows = summaryRows(facts, verdictOf(facts));
+  return rows.find(([label]) => label === "converged")![1].join();
+}
 
 test("says why not all robots had the secret", () => {
   const first = measured("r1", { 1100: { complete: 1 } }, { completed: [1] });

@@ -3,14 +3,18 @@
  *
  * @module
  */
-import { capitalize, formatThousands, pluralize } from "../format.ts";
-import { type DeliveryMeasurements, formatDelivered, formatLatency } from "./deliveries.ts";
-import { describeReading, type GossipMeasurements } from "./measurements.ts";
-import type { RunObservation } from "./observation.ts";
-import type { GossipResult, RunEnding } from "./result.ts";
+import { capitalize, formatThousands, pluralize } from "../lib/format.ts";
+import {
+  type DeliveryMeasurements,
+  formatDelivered,
+  formatLatency,
+} from "../lib/gossip/deliveries.ts";
+import { describeReading, type GossipMeasurements } from "../lib/gossip/measurements.ts";
+import type { RunObservation } from "../lib/gossip/observation.ts";
+import type { GossipResult, RunEnding } from "../lib/gossip/result.ts";
 
 /** The parts of a result from which the answer is made. */
-export interface AnsweredRun extends Pick<
+interface AnsweredRun extends Pick<
   GossipResult,
   "ending" | "measurements" | "deliveries" | "diedOut"
 > {
@@ -19,15 +23,18 @@ export interface AnsweredRun extends Pick<
 
 /**
  * Says what a run has found, in the observer's words if it has any. A run that did not reach its
- * planned end says so first. The caller must deal with violations that did not end the run.
+ * planned end says so first.
  *
  * @param robots Number of robots, including those that crash for good.
  */
 export function describeAnswer(run: AnsweredRun, robots: number): string {
   const { ending, observation, measurements, deliveries, diedOut } = run;
-  if (observation?.answer !== undefined || (observation && deliveries === undefined))
-    return describeObservedAnswer(ending, observation);
   if (ending.kind === "failed") return `The run failed: ${ending.reason}`;
+  if (observation?.answer !== undefined) {
+    const missing = observation.curve.at(-1)?.missingReports ?? 0;
+    const mark = missing > 0 ? ` (${pluralize(missing, "report")} missing)` : "";
+    return qualify(ending, observation.answer + mark);
+  }
   if (deliveries !== undefined)
     return qualify(
       ending,
@@ -35,26 +42,12 @@ export function describeAnswer(run: AnsweredRun, robots: number): string {
         ? describeStreamAnswer(deliveries, countRobots(deliveries.survivors, robots))
         : NO_DELIVERIES,
     );
-  if (!measurements)
+  if (!measurements || observation)
     return ending.kind === "won"
       ? `${ending.winner} reconstructed the secret`
       : capitalize(ending.reason);
   const winner = ending.kind === "won" ? `; ${ending.winner} won` : "";
   return qualify(ending, describeSpread(measurements, diedOut, robots) + winner);
-}
-
-/** Like {@linkcode describeAnswer}, for a run of which only the observer's part is known. */
-export function describeObservedAnswer(
-  ending: RunEnding,
-  { answer, curve }: NonNullable<AnsweredRun["observation"]>,
-): string {
-  if (ending.kind === "failed") return `The run failed: ${ending.reason}`;
-  if (answer === undefined) return "reason" in ending ? capitalize(ending.reason) : "";
-  const missing = curve.at(-1)?.missingReports ?? 0;
-  return qualify(
-    ending,
-    answer + (missing > 0 ? ` (${pluralize(missing, "report")} missing)` : ""),
-  );
 }
 
 /** Checks whether {@linkcode describeAnswer} says all there is to say about convergence. */
@@ -91,11 +84,19 @@ function describeSpread(
   const { all, survivors, residue } = measurements;
   const everyone = countRobots(survivors, robots);
   const some = (count: number): string => `${formatThousands(count)} of ${everyone}`;
-  if (diedOut?.components)
-    return `Crashes split the graph into ${diedOut.components} parts: ${some(diedOut.robotsComplete)} have the secret`;
-  if (diedOut && diedOut.robotsComplete < survivors)
-    return `Gossip died out when ${some(diedOut.robotsComplete)} had the secret`;
-  const subject = residue > 0 ? some(Math.round(survivors * (1 - residue))) : everyone;
+  const reached = Math.round(survivors * (1 - residue));
+  if (diedOut && (diedOut.components || diedOut.robotsComplete < survivors)) {
+    // Like the coverage, the answer counts every robot that has had the secret at any time.
+    const forgot = reached - diedOut.robotsComplete;
+    const who =
+      forgot > 0
+        ? `${some(reached)} had got the secret, but ${formatThousands(forgot)} lost it in a restart`
+        : `${some(diedOut.robotsComplete)} ${diedOut.components ? "have" : "had"} the secret`;
+    return diedOut.components
+      ? `Crashes split the graph into ${diedOut.components} parts: ${who}`
+      : `Gossip died out when ${who}`;
+  }
+  const subject = residue > 0 ? some(reached) : everyone;
   const start = `${residue === 0 && survivors > 1 ? "All " : ""}${subject} reconstructed the secret`;
   if (all) return `${start} ${describeReading(all, measurements)}`;
   return residue > 0 ? `${start} before the run ended` : `${start}, but not at the same time`;

@@ -3,13 +3,13 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { planSimulation } from "../../../lab/sweep/plan.ts";
-import { simulate } from "../../../lab/simulator/simulate.ts";
-import { describeAnswer } from "../../../lib/gossip/answer.ts";
-import type { RunEnding } from "../../../lib/gossip/result.ts";
-import type { SettingValues } from "../../../robots/settings.ts";
-import { hearsayInProcess } from "../../cli/in_process.ts";
-import { tempDirectory } from "../../support/hearsay.ts";
+import { planSimulation } from "../../lab/sweep/plan.ts";
+import { simulate } from "../../lab/simulator/simulate.ts";
+import { describeAnswer } from "../../results/answer.ts";
+import type { RunEnding } from "../../lib/gossip/result.ts";
+import type { SettingValues } from "../../robots/settings.ts";
+import { hearsayInProcess } from "../cli/in_process.ts";
+import { tempDirectory } from "../support/hearsay.ts";
 
 async function sim(options: string, cwd = tempDirectory()) {
   const result = await hearsayInProcess(["sim", "--protocol", ...options.split(" ")], { cwd });
@@ -59,7 +59,7 @@ test.for([
   ["{ answer: `r7 leads in round ${round}` }", "r7 leads in round 3"],
   ["{ answer: round < 3 && 'too early' }", "Observed for 3 rounds"],
   ["{ answer: ' \\n ' }", "Observed for 3 rounds"],
-  ["{ answer: 'r7 leads', done: false }", "Timed out: r7 leads"],
+  ["{ answer: 'r7 leads', done: false }", "Inconclusive: the observer was not done after 3 rounds"],
   ["{ answer: 'r7 leads', violation: 'two leaders' }", "The run failed: two leaders"],
   ["{ answer: 'a\\n\\u001b' + 'b'.repeat(400) }", `a ${"b".repeat(297)}…`],
 ] as const)("starts with the answer of an observer that returns %s", async ([result, expected]) => {
@@ -69,10 +69,13 @@ test.for([
 const POWER_CUT = '{"rules":[{"kind":"power-cut","everyMs":500,"downMs":300000}]}';
 
 test.for([
-  ["push-sum --loss 0.3 --seeds 3..5", /^Seed 3, the first of 3 runs: .* but the true mean is/],
-  ["mine.js --seeds 3", /^Results of 3 runs$/],
+  ["push-sum --loss 0.3 --seeds 3..5", /^3 runs ended with error 0.0\d+, spread /],
+  ["mine.js --seeds 3", /^3 runs ended with up 1 on average$/],
   ["anti-entropy --swarm --seeds 20 --words 4", /^All survivors reconstructed the secret/],
-  [`push-sum --faults ${POWER_CUT}`, /^Timed out: No robot was up in round 1,000$/],
+  [
+    `push-sum --faults ${POWER_CUT}`,
+    /^Inconclusive: the observer was not done after 1,000 rounds$/,
+  ],
 ] as const)("starts the summary of %s with its answer", async ([options, expected]) => {
   expect((await sim(`${options} --jobs 1`, observing("{ up: 1 }"))).answer).toMatch(expected);
 });

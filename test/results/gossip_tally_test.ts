@@ -1,15 +1,16 @@
 import { describe, expect, test } from "vitest";
 
-import { Tally, VIOLATIONS_KEPT_MAX } from "../../../lib/simulation/tally.ts";
-import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
-import { simulate } from "../../lab/sweep/fake_simulator.ts";
+import { VIOLATIONS_KEPT_MAX } from "../../lib/simulation/tally.ts";
+import { DEFAULT_SCENARIO, type RobotScenario } from "../../lab/simulator/scenario.ts";
+import { simulate } from "../lab/sweep/fake_simulator.ts";
+import { GossipTally } from "../../results/gossip_tally.ts";
 
 function scenarioOf(seed: number, plan: RobotScenario["plan"] = { rules: [] }): RobotScenario {
   return { ...DEFAULT_SCENARIO, seed: String(seed), plan };
 }
 
-function tallyOf(seeds: readonly number[], plan?: RobotScenario["plan"]): Tally {
-  const tally = new Tally();
+function tallyOf(seeds: readonly number[], plan?: RobotScenario["plan"]): GossipTally {
+  const tally = new GossipTally(DEFAULT_SCENARIO);
   for (const seed of seeds) {
     const scenario = scenarioOf(seed, plan);
     tally.add(scenario, simulate(scenario));
@@ -31,36 +32,16 @@ const PLAN: RobotScenario["plan"] = {
 test("a tally of a single run has the same trace hash as that run", () => {
   expect(tallyOf([7]).traceHash).toBe(simulate(scenarioOf(7)).traceHash);
   expect(tallyOf([]).traceHash).toBe("0".repeat(16));
-  const merged = new Tally();
-  merged.merge(tallyOf([7]));
-  merged.merge(tallyOf([]));
-  expect(merged.traceHash).toBe(tallyOf([7]).traceHash);
 });
 
-describe("Tally.merge", () => {
-  test("merged partial tallies match a single tally of all runs", () => {
-    const combined = tallyOf(SEEDS, PLAN);
-    const parts = new Tally();
-    for (const [from, to] of [
-      [0, 7],
-      [7, 8],
-      [8, 200],
-      [200, 250],
-    ] as const) {
-      parts.merge(structuredClone(tallyOf(SEEDS.slice(from, to), PLAN)));
-    }
-    expect(parts).toEqual(combined);
-    expect(parts.traceHash).toBe(combined.traceHash);
-    expect(parts.rounds).toEqual(combined.rounds);
-  });
-
+describe("the trace hash", () => {
   test("computes an order-independent hash of all seeds and traces", () => {
     const hash = tallyOf([1, 2, 3]).traceHash;
     expect(hash).toMatch(/^[0-9a-f]{16}$/);
     expect(tallyOf([3, 1, 2]).traceHash).toBe(hash);
     expect(tallyOf([1, 2, 4]).traceHash).not.toBe(hash);
     expect(tallyOf([1, 2]).traceHash).not.toBe(hash);
-    const swapped = new Tally();
+    const swapped = new GossipTally(DEFAULT_SCENARIO);
     const one = simulate(scenarioOf(1));
     const two = simulate(scenarioOf(2));
     swapped.add(scenarioOf(1), two);
@@ -71,14 +52,13 @@ describe("Tally.merge", () => {
 });
 
 test("sums the counters of all runs", () => {
-  const { runs, events, totals, generations, done, earlyDone } = tallyOf([1, 2, 3]);
-  expect({ runs, events, totals, generations, done, earlyDone }).toMatchObject({
+  const { runs, events, totals, generations, quiescence } = tallyOf([1, 2, 3]);
+  expect({ runs, events, totals, generations, quiescence }).toMatchObject({
     runs: 3,
     events: 9,
     totals: { ending: null, endings: { won: 3 }, messages: { sent: 9 }, payloadMessages: 6 },
     generations: 30,
-    done: 30,
-    earlyDone: 2,
+    quiescence: { done: 30, early: 2 },
   });
 });
 
@@ -92,7 +72,7 @@ test("counts how often fault rules fired, by rule kind and by rule index", () =>
 });
 
 test("computes the median, p99 and maximum number of rounds needed to converge", () => {
-  const tally = new Tally();
+  const tally = new GossipTally(DEFAULT_SCENARIO);
   const outcome = simulate(scenarioOf(1));
   const add = (rounds: number | undefined): void =>
     tally.add(scenarioOf(1), { ...outcome, rounds });
@@ -125,12 +105,11 @@ const reading = (rounds: number) => ({
 });
 
 test("averages each milestone over the runs that reached it", () => {
-  const tally = new Tally();
+  const tally = new GossipTally(DEFAULT_SCENARIO);
   for (const [rounds, residue] of [
     [0.1, 0.1],
     [0.2, 0.4],
   ] as const) {
-    const part = new Tally();
     const measurements = {
       p50: reading(rounds),
       p90: residue > 0.1 ? null : reading(7),
@@ -144,8 +123,7 @@ test("averages each milestone over the runs that reached it", () => {
       hasTicks: true,
     };
     const outcome = simulate(scenarioOf(1));
-    part.add(scenarioOf(1), { ...outcome, result: { ...outcome.result!, measurements } });
-    tally.merge(part);
+    tally.add(scenarioOf(1), { ...outcome, result: { ...outcome.result!, measurements } });
   }
   expect(tally.totals.measurements).toMatchObject({
     p50: { ...reading(0.15), runs: 2 },

@@ -2,12 +2,18 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { ASCII, UNICODE } from "../../../ui/terminal/glyphs.ts";
-import { closingLines, outcomeLines, printOutcome } from "../../../coordinator/terminal/summary.ts";
-import type { RunOutcome } from "../../../coordinator/terminal/run_view.ts";
-import type { RunResult } from "../../../coordinator/results/run_result.ts";
-import { DEFAULT_PROTOCOL, formatProtocol } from "../../../robots/protocols/choice.ts";
-import { tempDirectory } from "../../support/hearsay.ts";
+import { ASCII, UNICODE } from "../../ui/terminal/glyphs.ts";
+import {
+  closingLines,
+  outcomeLines,
+  printOutcome,
+  type RunOutcome,
+} from "../../results/run_summary.ts";
+import type { RunResult } from "../../results/run_result.ts";
+import { DEFAULT_PROTOCOL, formatProtocol } from "../../robots/protocols/choice.ts";
+import { tempDirectory } from "../support/hearsay.ts";
+import { verdictOf } from "../../results/verdict.ts";
+import { finishedFacts, withResult } from "../support/run_config.ts";
 
 const DIRECTORY = join(process.cwd(), "runs", "demo");
 
@@ -81,20 +87,29 @@ const RESULT: RunResult = {
   lostAttempts: [],
 };
 
+type Given = Partial<RunOutcome> & { result?: RunResult; problems?: readonly string[] };
+
+function outcomeOf({ result = RESULT, problems = [], ...rest }: Given): RunOutcome {
+  const won = withResult(
+    finishedFacts({ robots: 10, startsPaused: problems.length === 0 }),
+    result,
+  );
+  const facts = result.ending.kind === "won" ? withResult(won, {}, [...problems]) : won;
+  return {
+    facts,
+    verdict: verdictOf(facts),
+    hasRemoteRobots: false,
+    directory: DIRECTORY,
+    ...rest,
+  };
+}
+
 function draw(
-  outcome: Partial<RunOutcome>,
+  outcome: Given,
   glyphs = UNICODE,
   env: NodeJS.ProcessEnv = { npm_lifecycle_event: "start" },
 ): string[] {
-  const complete = {
-    result: RESULT,
-    problems: [],
-    hasRemoteRobots: false,
-    neverFired: [],
-    warnings: [],
-    directory: DIRECTORY,
-    ...outcome,
-  };
+  const complete = outcomeOf(outcome);
   return [...outcomeLines(complete, glyphs), ...closingLines(complete, env)].map((line) =>
     line.map(({ text }) => text).join(""),
   );
@@ -215,22 +230,21 @@ test.for([
     writeFileSync(join(directory, "log.jsonl"), JSON.stringify({ level }));
     const stdout = vi.spyOn(process.stdout, "write").mockReturnValue(true);
     const stderr = vi.spyOn(process.stderr, "write").mockReturnValue(true);
-    const flags = { neverFired: [], warnings: [], hasRemoteRobots: false };
-    printOutcome({ ...flags, result: RESULT, directory, problems }, true);
-    expect(stdout).toHaveBeenCalledWith(`${JSON.stringify(RESULT)}\n`);
+    const outcome = outcomeOf({ directory, problems });
+    printOutcome(outcome, true);
+    expect(JSON.parse(String(stdout.mock.calls[0]![0]))).toEqual({ ...outcome.verdict, ...RESULT });
     expect(stderr.mock.calls.join().includes("the log is in")).toBe(isShown);
   },
 );
 
 test.for([false, true])("escapes text from another host (JSON: %s)", (json) => {
   const stdout = vi.spyOn(process.stdout, "write").mockReturnValue(true);
-  const flags = { neverFired: [], warnings: [], problems: [], hasRemoteRobots: true };
   const result = {
     ...RESULT,
     ending: { kind: "won", winner: "\u009b2Jr1" } as const,
     sha256: "\u009b2J",
   };
-  printOutcome({ ...flags, result, directory: tempDirectory() }, json);
+  printOutcome(outcomeOf({ hasRemoteRobots: true, result, directory: tempDirectory() }), json);
   expect(stdout.mock.calls.join()).toContain("r1");
   expect(stdout.mock.calls.join()).not.toContain("\u009b");
 });
