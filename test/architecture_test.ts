@@ -127,6 +127,21 @@ describe("project architecture", () => {
     expect(unhashed).toEqual([]);
   });
 
+  it.each([
+    ["workbench", ["robots", "results", "coordinator", "lab"]],
+    ["results", ["coordinator", "lab", "cli"]],
+    ["redis", ["robots"]],
+  ])("lets %s load nothing from %j, even indirectly", (directory, forbidden) => {
+    const loaded = new Set(files.keys().filter((path) => isIn(path, [directory])));
+    for (const path of loaded) {
+      for (const { specifier, typeOnly } of readSyntax(path, files.get(path)!).imports) {
+        const target = posix.join(path, "..", specifier);
+        if (!typeOnly && files.has(target) && target.endsWith(".ts")) loaded.add(target);
+      }
+    }
+    expect([...loaded].filter((path) => isIn(path, forbidden))).toEqual([]);
+  });
+
   it("has no rule violations", () => {
     expect(violationsOf(files)).toEqual([]);
   });
@@ -176,6 +191,11 @@ describe("import rules", () => {
     ["workbench", "lab"],
     ["workbench", "mesh"],
     ["workbench", "robots"],
+    ["workbench", "results"],
+    ["results", "coordinator"],
+    ["results", "lab"],
+    ["results", "cli"],
+    ["redis", "robots"],
     ["mesh", "lab"],
     ["mesh", "workbench"],
     ["lib/simulation", "lab"],

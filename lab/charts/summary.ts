@@ -116,9 +116,8 @@ export interface MeanEstimate {
   /** The margin of error at 95% confidence (Student's t). Null for one run, and for Wilson's interval. */
   readonly margin: number | null;
   /**
-   * The 95% confidence interval, or null if there is none. It is Wilson's score interval for an observer's
-   * boolean, and for a fraction that is 0 or 1 in every run of the combination. Otherwise, it is the part
-   * of `mean ± margin` in which the measurement can lie.
+   * The 95% confidence interval, or null if there is none. It is Wilson's score interval for `reached_all` and
+   * for an observer's boolean. Otherwise, it is the part of `mean ± margin` in which the measurement can lie.
    */
   readonly interval: readonly [low: number, high: number] | null;
   /**

@@ -62,6 +62,9 @@ describe("--replay", () => {
     const last = stdout.trimEnd().split("\n").at(-1)!;
     expect(JSON.parse(last)).toEqual({
       kind: "end",
+      status: "passed",
+      answer: expect.stringMatching(/^All 3 robots reconstructed/),
+      caveats: [],
       ...simulate(scenario).result,
       traceHash,
       sameTrace: true,

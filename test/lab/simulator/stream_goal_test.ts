@@ -74,9 +74,7 @@ describe("a stream", () => {
     const faults = planOf({ kind: "crash", robots: ["r1"], everyMs: 50, downMs: 60_000 });
     const result = run({ protocol: "flood", sources: "r1-r2", faults });
     expect(result).toMatchObject({ undeliveredWords: 2, count: 6 });
-    expect(describeDeliveries(result)[0]![1]).toBe(
-      "at least 37.5% (6 of 16); 2 words had no delivery",
-    );
+    expect(describeDeliveries(result)[0]![1]).toBe("at least 37.5% (6 of 16)");
   });
 
   test("has one publisher for each word, however many sources there are", () => {
