@@ -37,8 +37,6 @@ export interface GroundTruth {
    * Maximum number of bytes of word data per update. A single-word update may exceed this limit.
    */
   readonly updateBytesMax: number;
-  /** Whether the robots request only part of what they lack. @default false */
-  readonly hasFlowControl?: boolean;
 }
 
 /** Returns the indexes of the robots that never crash for good. */

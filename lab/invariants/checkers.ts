@@ -34,7 +34,7 @@ export function secretCheckers(truth: GroundTruth): {
     new Immutable(truth),
     new Monotone(truth),
     // The model describes anti-entropy in which every summary requests all missing words.
-    ...(isAntiEntropy(truth.protocol) && !truth.hasFlowControl ? [new ExchangeModel(truth)] : []),
+    ...(isAntiEntropy(truth.protocol) ? [new ExchangeModel(truth)] : []),
     new LamportOrder(truth),
     new MessageIds(truth),
     ...(hasWinner(truth)

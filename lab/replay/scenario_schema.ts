@@ -139,14 +139,6 @@ export const robotScenario = z
           "an object",
         )
         .exactOptional(),
-      transfer: z
-        .strictObject({
-          chunkBytes: integer(16, CHUNK_BYTES_MAX),
-          mbitPerSec: z.number("a positive number").positive("a positive number"),
-          slowRobots: integer(0, ROBOTS_MAX),
-          hasFlowControl: z.boolean("true or false"),
-        })
-        .exactOptional(),
       plan: planSchema,
       faultsMs: timeMs(0),
       convergenceRoundsMax: integer(0, Number.MAX_SAFE_INTEGER),

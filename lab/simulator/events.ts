@@ -41,8 +41,6 @@ export const EVENT = {
   written: 14,
   /** No timed rule is left to start or end, in a run whose faults never heal. */
   planSettled: 16,
-  /** A message enters or leaves a queue of the shared link. Argument: as for `arrive`. */
-  hop: 17,
   /** The next process and store faults are scheduled. Argument: their earliest time in ms. */
   scheduleFaults: 18,
   /** Robots crash for good. Argument: an index in the schedule of permanent crashes. */

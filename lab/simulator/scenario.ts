@@ -25,18 +25,6 @@ export interface SkippedTick {
   readonly tick: number;
 }
 
-/** A file that robots exchange, and the link that limits them. */
-export interface FileTransfer {
-  /** Size of each word in bytes, at least 16. */
-  readonly chunkBytes: number;
-  /** Bandwidth of the link in each direction, in Mbit/s. */
-  readonly mbitPerSec: number;
-  /** Number of robots, starting with r1, that share the link. The others have no limit. */
-  readonly slowRobots: number;
-  /** Whether the robots use flow control, as they do in a real run with a large secret. */
-  readonly hasFlowControl: boolean;
-}
-
 /**
  * The complete input of a simulated run. To create one, copy {@linkcode DEFAULT_SCENARIO} and
  * override the fields you need.
@@ -45,7 +33,7 @@ export interface RobotScenario extends Scenario, PlainSettings<"simulated"> {
   readonly system: "secret";
   /** Number of words in the secret. @default 64 */
   readonly words: number;
-  /** Size of each word in bytes, unless there is a `transfer`. @default about 7 */
+  /** Size of each word in bytes. @default about 7 */
   readonly wordBytes?: number;
   /** Size of the file whose chunks the words stand for. It affects only descriptions. */
   readonly fileBytes?: number;
@@ -60,12 +48,6 @@ export interface RobotScenario extends Scenario, PlainSettings<"simulated"> {
    * replaces `latencyMs` and `latencyJitterMs`, which give each message a latency of its own.
    */
   readonly network?: NetworkSettings | undefined;
-  /**
-   * Makes the secret a file and limits the bandwidth.
-   *
-   * @default short words, unlimited bandwidth and no flow control
-   */
-  readonly transfer?: FileTransfer;
   /** Fault plan, active until {@linkcode faultsMs}. @default no rules */
   readonly plan: FaultPlan;
   /**

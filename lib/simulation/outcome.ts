@@ -30,8 +30,6 @@ export interface SimulationOutcome {
   readonly isStillActive?: boolean;
   /** Total bytes sent. Present only for robots. */
   readonly bytes?: number;
-  /** The longest delay in one direction of the link. Present only if the bandwidth is limited. */
-  readonly linkDelayMsMax?: number;
   /** Total number of node starts, counting both initial starts and restarts. */
   readonly generations?: number;
   /** Number of times each fault rule fired, by rule index. */
