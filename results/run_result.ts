@@ -18,8 +18,10 @@ export interface MessageCounts {
   sent: number;
   /** Number of messages received and decoded, including duplicates. */
   delivered: number;
-  /** Number of messages dropped by fault injection or reported lost by the transport. */
+  /** Number of messages dropped by fault injection, a full queue or a robot that was down. */
   lost: number;
+  /** Number of messages that Redis has not confirmed, as in an outage. Some may have arrived. */
+  unreachable: number;
   /** Number of duplicate messages created by fault injection. */
   duplicated: number;
   /** Number of messages delayed or reordered by fault injection. */

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { HearsayEvent } from "../../lib/events.ts";
 import { isDeepStrictEqual } from "node:util";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { ObservedEvent } from "../../mesh/mod.ts";
@@ -41,7 +42,11 @@ export class MeshReplay {
     const nowMs = monotonicNowMs();
     const { atMs } = event;
     this.#offsetMs = Math.min(this.#offsetMs, nowMs - atMs);
-    this.#live.onEvent({ ...event, robot: event.node, atMs: atMs + this.#offsetMs });
+    this.#live.onEvent({
+      ...event,
+      robot: event.node,
+      atMs: atMs + this.#offsetMs,
+    } as HearsayEvent);
   }
 
   /** Shows a node as down when it stops reporting, and as up when it resumes. Records partitions. */

@@ -58,6 +58,8 @@ export interface TicksOptions {
   readonly onTick: (dueAtMs: number) => void;
   /** Called with a sentence for the user when the queue is paused or the local timer takes over. */
   readonly onWarning: (warning: string) => void;
+  /** Called about once per second while the queue is paused. */
+  readonly onPaused?: () => void;
   /** Called with an error that replacing the clients cannot repair, such as a TypeError. */
   readonly onError: (error: Error) => void;
   readonly logger: Logger;
@@ -222,6 +224,7 @@ export class Ticks {
   #onPaused(): void {
     const { queue, onWarning } = this.#options;
     this.#resetWatchdog();
+    this.#options.onPaused?.();
     if (!this.#isPaused)
       onWarning(`the tick queue ${queue} is paused; resume it to continue gossip`);
     this.#isPaused = true;

@@ -4,6 +4,7 @@
  * @module
  */
 import { type ChildProcess, spawn } from "node:child_process";
+import type { EventOf } from "../../lib/events.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { activityOf, FreezeDetector } from "./freeze_detector.ts";
@@ -13,6 +14,8 @@ import {
   type ChildMessage,
   type ChildSettings,
   type ControlCommand,
+  EXIT_PANIC,
+  EXIT_TERMINATED,
   HEARTBEAT_MS,
   SETTINGS_VARIABLE,
 } from "../../robots/process/host_protocol.ts";
@@ -39,6 +42,8 @@ export interface RobotChildOptions {
   /** Called repeatedly while an error keeps a live process from starting its robots. */
   readonly onStartError: (error: string) => void;
   readonly onStderr: (text: string) => void;
+  /** Called every second while something other than a fault keeps the process stopped. */
+  readonly onSuspended: (durationMs: number) => void;
 }
 
 /** Exit status of a robot process. */
@@ -69,6 +74,7 @@ export class RobotChild {
   #wasFrozen = false;
   #wasSpinning = false;
   #wasInjected = false;
+  #suspendedMs = 0;
   #startErrors = 0;
   #error: string | undefined;
   #stderr = "";
@@ -197,6 +203,10 @@ export class RobotChild {
 
   #killIfFrozen(): void {
     if (this.#pause !== undefined) this.#freeze.reset();
+    const activity = activityOf(this.pid);
+    const isSuspended = !this.#pause && "state" in activity && activity.state === "T";
+    this.#suspendedMs = isSuspended ? this.#suspendedMs + HEARTBEAT_MS : 0;
+    if (isSuspended) this.#options.onSuspended(this.#suspendedMs);
     const isFrozen = this.#freeze.check();
     const runsUserCode = this.#hasJoined && this.#options.protocolSource !== undefined;
     this.#wasSpinning ||= runsUserCode && this.#freeze.isSpinning;
@@ -208,6 +218,17 @@ export class RobotChild {
   #send(command: ChildCommand, sent: () => void = () => {}): void {
     if (this.#process.connected) this.#process.send(command, () => sent());
   }
+}
+
+/** Classifies the exit of a process that its host has not asked to end. */
+export function deathOf(exit: ChildExit): Pick<EventOf<"died">, "cause" | "reason"> {
+  const { code, error = "" } = exit;
+  const signal = code === EXIT_TERMINATED ? "SIGTERM" : exit.signal;
+  const reason = signal ?? `exit code ${code}`;
+  if (exit.wasFrozen) return { cause: "frozen", reason };
+  if (code === EXIT_PANIC) return { cause: "violation", reason };
+  if (/^FATAL ERROR.*out of memory/.test(error)) return { cause: "out-of-memory", reason: error };
+  return signal ? { cause: "signal", reason } : { cause: "error", reason: error || reason };
 }
 
 /** Says why a process ended, such as `killed by SIGKILL`. */

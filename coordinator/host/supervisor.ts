@@ -31,7 +31,13 @@ import { type HostedRobot, HostedRobots, STOP_TIMEOUT_MS } from "../policy/hoste
 import { type RobotFailureKind, RobotFailures } from "../policy/robot_failures.ts";
 import { Leases } from "./leases.ts";
 import { cannotPauseMessage } from "./pause.ts";
-import { type ChildExit, describeExit, RobotChild, summarizeError } from "./robot_child.ts";
+import {
+  type ChildExit,
+  deathOf,
+  describeExit,
+  RobotChild,
+  summarizeError,
+} from "./robot_child.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 import { RunCrashes } from "../../robots/redis/run_crashes.ts";
 
@@ -167,7 +173,7 @@ export class RobotSupervisor {
       child.kill();
     }
     if (reason !== undefined) {
-      void this.#report({ kind: "faulted", robot, generation: child.generation, reason });
+      void this.report({ kind: "faulted", robot, generation: child.generation, reason });
     }
     return true;
   }
@@ -210,13 +216,13 @@ export class RobotSupervisor {
   /** Logs a warning about this host, and reports it to the run's observers. */
   warn(event: string, warning: string): void {
     this.#options.logger.warn({ event, warning });
-    void this.#report({ kind: "warning", robot: "", reason: warning });
+    void this.report({ kind: "warning", robot: "", reason: warning });
   }
 
   /** Tells the run's observers that a robot has left the run, so that they do not count it as down. */
   async reportRemoval(robot: RobotId): Promise<void> {
     const generation = this.#lastChildren.get(robot)?.generation ?? 0;
-    await this.#report({ kind: "removed", robot, generation });
+    await this.report({ kind: "removed", robot, generation });
   }
 
   /**
@@ -248,7 +254,7 @@ export class RobotSupervisor {
     if (child !== undefined) {
       const { generation } = child;
       const reason = "its host was stopped";
-      await this.#report({ kind: "died", robot, generation, cause: "host-stopped", reason });
+      await this.report({ kind: "died", robot, generation, cause: "host-stopped", reason });
     }
     this.#startReasons.set(robot, `host ${name} left`);
     await this.#requeue(robot);
@@ -286,13 +292,15 @@ export class RobotSupervisor {
       },
       onStartError: (error) => this.#reportStartError(robot, error),
       onStderr: (text) => logger.warn({ event: "robot-stderr", robot, generation, text }),
+      onSuspended: (durationMs) =>
+        void this.report({ kind: "disturbed", robot, cause: "suspended", durationMs }),
     });
     this.robots.started(record, child);
     this.#lastChildren.set(robot, child);
     child.exited.then((exit) => this.#exited(record, child, exit)).catch(this.#host.onError);
     logger.debug({ event: "robot-spawned", robot, generation, pid: child.pid });
     await this.#updateRoster(child, "running");
-    if (generation > 1) await this.#report({ kind: "restarted", robot, generation });
+    if (generation > 1) await this.report({ kind: "restarted", robot, generation });
     return true;
   }
 
@@ -331,16 +339,17 @@ export class RobotSupervisor {
     else if (hasCrashed && !isInevitable) this.#countCrash(robot, cause);
     if (wasFrozen) {
       const warning = "its process was frozen, so its host killed it";
-      void this.#report({ kind: "warning", robot, generation, reason: warning });
+      void this.report({ kind: "warning", robot, generation, reason: warning });
     }
     this.#barrier.withdraw(robot).catch(this.#host.onError);
-    const reason = isMoving ? cause : (signal ?? `exit code ${code}`);
-    void this.#report({
+    const death = deathOf(exit);
+    if (!hasCrashed || exit.wasInjected) death.cause = isMoving ? "moved" : "injected";
+    void this.report({
       kind: "died",
       robot,
       generation,
-      reason,
-      ...(isMoving && { cause: "moved" }),
+      ...death,
+      ...(isMoving && { reason: cause }),
     });
     if (next === "failed") return this.#giveUp(child, cause);
     const status = { code, signal, cause, uptimeMs: Math.round(uptimeMs) };
@@ -388,7 +397,7 @@ export class RobotSupervisor {
     if (!this.#failures.setWarning(robot, kind, warning)) return false;
     const cause = kind === "start" ? "cannot-start" : "keeps-crashing";
     // If Redis is unavailable, the next failure is reported instead.
-    void this.#report({ kind: "warning", robot, cause, reason: warning }).then(
+    void this.report({ kind: "warning", robot, cause, reason: warning }).then(
       (isSent) => isSent || this.#failures.setWarning(robot, kind, undefined),
     );
     return true;
@@ -424,7 +433,7 @@ export class RobotSupervisor {
   }
 
   /** Returns whether Redis has stored the event. Never rejects. */
-  async #report(fields: HearsayEvent): Promise<boolean> {
+  async report(fields: HearsayEvent): Promise<boolean> {
     const { redis, keys, id, clock } = this.#store;
     const event = { ...fields, host: this.#options.name, count: 1, atMs: monotonicNowMs() };
     try {

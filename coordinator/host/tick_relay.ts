@@ -25,6 +25,7 @@ export interface HostTicksOptions {
   readonly logger: Logger;
   readonly robots: () => readonly RobotChild[];
   readonly onWarning: (warning: string) => void;
+  readonly onPaused: () => void;
   readonly onError: (error: unknown) => void;
 }
 

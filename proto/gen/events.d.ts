@@ -54,6 +54,7 @@ export namespace hearsay {
             declaredSizes: number;
             declaredUploadMsMax: number;
             appearances: hearsay.v1.Appearance.$Properties[];
+            durationMs: number;
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -104,6 +105,7 @@ export namespace hearsay {
                 declaredSizes?: (number|null);
                 declaredUploadMsMax?: (number|null);
                 appearances?: (hearsay.v1.Appearance.$Properties[]|null);
+                durationMs?: (number|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = {
@@ -151,6 +153,7 @@ export namespace hearsay {
               declaredSizes?: number|null;
               declaredUploadMsMax?: number|null;
               appearances?: hearsay.v1.Appearance.$Shape[]|null;
+              durationMs?: number|null;
               $unknowns?: Uint8Array[];
             };
         }

@@ -75,6 +75,7 @@ export const hearsay = $root.hearsay = (() => {
              * @property {number|null} [declaredSizes] Event declaredSizes
              * @property {number|null} [declaredUploadMsMax] Event declaredUploadMsMax
              * @property {Array.<hearsay.v1.Appearance.$Properties>|null} [appearances] Event appearances
+             * @property {number|null} [durationMs] Event durationMs
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -133,6 +134,7 @@ export const hearsay = $root.hearsay = (() => {
              *   declaredSizes?: number|null;
              *   declaredUploadMsMax?: number|null;
              *   appearances?: Array.<hearsay.v1.Appearance.$Shape>|null;
+             *   durationMs?: number|null;
              *   $unknowns?: Array.<Uint8Array>;
              * }} hearsay.v1.Event.$Shape
              */
@@ -516,6 +518,14 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.appearances = $util.emptyArray;
 
             /**
+             * Event durationMs.
+             * @member {number} durationMs
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.durationMs = 0;
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -635,6 +645,8 @@ export const hearsay = $root.hearsay = (() => {
                     for (var i = 0; i < m.appearances.length; ++i)
                         $root.hearsay.v1.Appearance.encode(m.appearances[i], w.uint32(/* id 45, wireType 2 =*/362).fork(), q + 1).ldelim();
                 }
+                if (m.durationMs != null && $Object.hasOwnProperty.call(m, "durationMs") && !$Object.is(m.durationMs, 0))
+                    w.uint32(/* id 46, wireType 1 =*/369).double(m.durationMs);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -1086,6 +1098,15 @@ export const hearsay = $root.hearsay = (() => {
                             if (!(m.appearances && m.appearances.length))
                                 m.appearances = [];
                             m.appearances.push($root.hearsay.v1.Appearance.decode(r, r.size(), $undefined, q + 1));
+                            continue;
+                        }
+                    case 46: {
+                            if (u !== 1)
+                                break;
+                            if (!$Object.is(v = r.double(), 0))
+                                m.durationMs = v;
+                            else
+                                delete m.durationMs;
                             continue;
                         }
                     }

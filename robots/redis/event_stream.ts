@@ -47,6 +47,7 @@ const LOGGED_KINDS: ReadonlySet<string> = new Set<EventKind>([
   "winner",
   "written",
   "died",
+  "disturbed",
   "removed",
   "crashed",
   "returned",
@@ -218,7 +219,8 @@ function sentenceOf(event: HearsayEvent, unit: string, hasWinner: boolean): stri
   if (kind === "crashed") return `${pluralize(event.count ?? 1, "robot")} crashed for good`;
   if (kind === "warning") return `warning: ${subject}: ${reason}`;
   if (kind === "hindered" && reason) return `${subject} ${reason}`;
-  const details = [reason, event.remedy].filter(Boolean).join("; ");
+  const cause = kind === "disturbed" || (kind === "died" && !reason) ? event.cause : "";
+  const details = [cause, reason, event.remedy].filter(Boolean).join("; ");
   return `${subject} ${predicateOf(event, unit, hasWinner)}${details && `: ${details}`}`;
 }
 
@@ -267,6 +269,8 @@ function predicateOf(
       return `shows: ${describeShown(appearances)}`;
     case "removed":
       return "has left the run";
+    case "disturbed":
+      return "noticed a disturbance";
     case "faulted":
       return "was hit by a fault";
     case "stuck":

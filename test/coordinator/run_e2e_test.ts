@@ -12,7 +12,7 @@ import type { RunView } from "../../coordinator/terminal/run_view.ts";
 import type { RunOptions } from "../../coordinator/options.ts";
 import { Run } from "../../coordinator/run.ts";
 import { createRunConfig } from "../../coordinator/lifecycle/shares.ts";
-import type { HearsayEvent } from "../../lib/events.ts";
+import type { EventFields, HearsayEvent } from "../../lib/events.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { makeLogger } from "../../lib/platform/logger.ts";
 import { sha256 } from "../../lib/storage/write_atomically.ts";
@@ -70,17 +70,20 @@ async function setUp(overrides: Overrides = {}) {
   const run = new Run({ options, redisUrl: url, display, logger, unfinished });
   const { redis, keys } = store;
   const file = { path: join(dir, "remote.txt"), bytes: secret.length, sha256: sha256(secret) };
-  const report = (...events: Omit<HearsayEvent, "robot">[]) =>
+  const report = (...events: EventFields[]) =>
     appendEvents(
       redis,
       keys,
-      events.map((event) => ({
-        robot: r1,
-        generation: 1,
-        host: "yonder",
-        atMs: monotonicNowMs(),
-        ...event,
-      })),
+      events.map(
+        (event) =>
+          ({
+            robot: r1,
+            generation: 1,
+            host: "yonder",
+            atMs: monotonicNowMs(),
+            ...event,
+          }) as HearsayEvent,
+      ),
       store,
     );
   /** Sets time zero first, as a host would, because no robot can win before it. */

@@ -205,8 +205,6 @@ test("round-trips an event through the wire format", () => {
     atMs: 1_700_000_000_000.25,
     count: 1,
     messageIds: ["r2-1-9"],
-    known: 3,
-    total: 9,
     peers: ["r2"],
     reason: "a word must never change",
     payloads: 0,
@@ -217,11 +215,20 @@ test("round-trips an event through the wire format", () => {
       givenValue: Buffer.from("two"),
       messageId: "r2-1-9",
     },
-    file: { path: "/tmp/x", bytes: 2 ** 40, sha256: "ab" },
     host: "host-a",
     lamport: 2 ** 32 - 1,
   };
   expect(decodeEvent(encodeEvent(event, event.atMs!), event.atMs!)).toMatchObject(event);
+});
+
+test.each([
+  ["died", "SIGKILL", "unknown"],
+  ["lost", "drop 10% of messages", "unknown"],
+  ["lost", "unreachable", "unreachable"],
+  ["lost", "recipient has crashed for good", "recipient-crashed"],
+])("gives a %s event that was stored with only the reason %j a cause", (kind, reason, cause) => {
+  const stored = encodeEvent({ kind, robot: "r1", reason } as HearsayEvent, 0);
+  expect(decodeEvent(stored, 0)).toMatchObject({ reason, cause });
 });
 
 test("translates event times to the receiver's clock", () => {
@@ -232,7 +239,7 @@ test("translates event times to the receiver's clock", () => {
 
 test("decodes every known event kind and rejects unknown kinds", () => {
   for (const kind of EVENT_KINDS) {
-    expect(decodeEvent(encodeEvent({ kind, robot: "r1" }, 0), 0)?.kind).toBe(kind);
+    expect(decodeEvent(encodeEvent({ kind, robot: "r1" } as HearsayEvent, 0), 0)?.kind).toBe(kind);
     expect(isEventKind(kind)).toBe(true);
   }
   for (const kind of ["", "Sent", "sent ", "toString", "__proto__"]) {
@@ -242,7 +249,10 @@ test("decodes every known event kind and rejects unknown kinds", () => {
 });
 
 test("never throws when decoding random or mutated bytes", async () => {
-  const valid = encodeEvent({ kind: "sent", robot: "r1", violation: { what: "x" } }, 0);
+  const valid = encodeEvent(
+    { kind: "invariant-violated", robot: "r1", violation: { what: "x" } },
+    0,
+  );
   const changed = fc.tuple(fc.nat(), fc.nat(255)).map(([at, value]) => {
     const bytes = Uint8Array.from(valid);
     bytes[at % bytes.length] = value;

@@ -71,6 +71,7 @@ const RESULT: RunResult = {
     sent: 1234,
     delivered: 1000,
     lost: 234,
+    unreachable: 0,
     duplicated: 1,
     delayed: 2,
     corrupted: 0,

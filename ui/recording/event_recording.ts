@@ -4,7 +4,7 @@
  * @module
  */
 import { type GroupLayout, groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
-import { type HearsayEvent, RECIPIENT_CRASHED } from "../../lib/events.ts";
+import type { HearsayEvent } from "../../lib/events.ts";
 import {
   emptyHistogram,
   indexesOf,
@@ -332,7 +332,7 @@ export class EventRecording {
     if (this.#pending.length >= PENDING_RECORDS_MAX) return;
     const { robot, atMs, messageIds, passages, peers, reason } = event;
     const isPartitioned = this.plans.isPartitionReason(reason ?? "");
-    const loss = isPartitioned ? "cut" : reason === RECIPIENT_CRASHED ? "down" : "loss";
+    const loss = isPartitioned ? "cut" : event.cause === "recipient-crashed" ? "down" : "loss";
     for (const [i, id] of (messageIds ?? []).entries()) {
       const passage = passages?.[i];
       const peer = peers?.[(passage?.peer ?? 0) - 1];

@@ -22,6 +22,7 @@ function setUp() {
   const report = (text = "joined"): void => void reports.push(text);
   const settings = { robot: "r1", generation: 2, redisUrl: "redis://a" } as ChildSettings;
   const child = new RobotChild(settings, {
+    onSuspended: () => {},
     logFd: 2,
     onJoined: report,
     onStartError: report,

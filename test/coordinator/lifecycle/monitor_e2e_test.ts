@@ -396,7 +396,7 @@ describe("the end", () => {
     "waits for remote robots that have not stopped: %j",
     async ({ kind, isLocal, reads, down }) => {
       const { poll, interrupt, read, advance, monitor } = await setUp();
-      await poll(0, merged(r1, 1, 8, { kind }));
+      await poll(0, { ...merged(r1, 1, 8), kind } as HearsayEvent);
       await interrupt();
       read.mockClear().mockImplementation(async () => {
         advance(2000);

@@ -1,6 +1,7 @@
 /** Tests in virtual time when random kills happen and how they reach their victims. */
 import { expect, test, vi } from "vitest";
 
+import type { HearsayEvent } from "../../../lib/events.ts";
 import { ControlReader } from "../../../coordinator/host/control.ts";
 import type { Host } from "../../../coordinator/host/host.ts";
 import { Nemeses, type NemesesOptions } from "../../../coordinator/nemesis/nemesis.ts";
@@ -39,7 +40,7 @@ async function setUp(options: Partial<NemesesOptions> = {}) {
 test("kills through Redis, except while too many are down or after the result is written", async () => {
   const { nemeses, nextCommands } = await setUp();
   for (const kind of ["started", "died", "ticked", "written"] as const) {
-    nemeses.onEvent({ kind, robot: r1 });
+    nemeses.onEvent({ kind, robot: r1 } as HearsayEvent);
     expect(await nextCommands(), kind).toEqual(kind === "died" || kind === "written" ? [] : [KILL]);
   }
 });

@@ -105,8 +105,8 @@ test.each(["r1", "r1-r2"])(
     live.onEvent({ kind: "ticked", robot: "r1-r2", knownWords, atMs: startedAtMs + 1000 });
     live.onEvent({ kind: "ticked", robot: "r1-r2", knownWords, atMs: startedAtMs + 2000 });
     live.onEvent({ kind: "sent", robot: "r1-r2" });
-    live.onEvent({ kind: "died", robot: "r2" });
-    live.onEvent({ kind: "died", robot });
+    live.onEvent({ kind: "died", cause: "injected", robot: "r2" });
+    live.onEvent({ kind: "died", cause: "injected", robot });
     expect(published("words")).toEqual([
       { atS: 1, node: "r1-r2", robot: "r1", isWinner: false, count: 2, bitset: [3] },
       { atS: 0, node: "r1-r2", robot, isWinner: false, count: 0, bitset: [] },
@@ -118,7 +118,7 @@ test("lets the winner represent its group until it dies", () => {
   const { live, published } = setUp(GROUPED);
   live.onEvent({ kind: "winner", robot: "r2" });
   live.onEvent({ kind: "ticked", robot: "r1-r2", knownWords });
-  live.onEvent({ kind: "died", robot: "r2" });
+  live.onEvent({ kind: "died", cause: "injected", robot: "r2" });
   expect(published("words")).toMatchObject([
     { robot: "r2", isWinner: true, count: 8 },
     { isWinner: false, count: 0 },
@@ -127,6 +127,6 @@ test("lets the winner represent its group until it dies", () => {
 
 test("publishes nothing about a secret for a mesh", () => {
   const { live, published } = setUp();
-  live.onEvent({ kind: "died", robot: "r1" });
+  live.onEvent({ kind: "died", cause: "injected", robot: "r1" });
   expect(["secret", "words", "warnings"].flatMap(published)).toEqual([]);
 });

@@ -14,7 +14,7 @@ import { makeRun } from "../../cli/fixture.ts";
 import { redisUrl } from "../../support/redis.ts";
 import { advance, useVirtualTime } from "../../support/virtual_time.ts";
 
-const STARTED: HearsayEvent = { kind: "started", robot: "r1", generation: 1 };
+const STARTED = { kind: "started", robot: "r1", generation: 1 } as const;
 const SENT: HearsayEvent = { ...STARTED, kind: "sent" };
 
 /** Prepares a follower that reads one of the queued `events` at a time. */
@@ -69,7 +69,7 @@ test("shows a run once its secret is distributed, and can be closed before that"
 
 test("survives a failed read, and looks for vanished robots once a second", async () => {
   const { follow, wait, close, check, read } = await setUp();
-  const died: HearsayEvent = { ...STARTED, kind: "died" };
+  const died: HearsayEvent = { ...STARTED, kind: "died", cause: "injected" };
   const onEvent = vi.spyOn(LiveRun.prototype, "onEvent");
   check.mockResolvedValue([died]);
   read.mockRejectedValueOnce(new Error("timed out"));
@@ -104,7 +104,7 @@ test.each<[HearsayEvent["kind"][], string | undefined, string]>([
 ])("describes the outcome after the events %j", async (kinds, directory, outcome) => {
   const { store, events, follow, close, published } = await setUp();
   await store.end({ cause: "stopped", reason: "stopped by the test" });
-  events.push(STARTED, SENT, ...kinds.map((kind) => ({ ...STARTED, kind })));
+  events.push(STARTED, SENT, ...kinds.map((kind) => ({ ...STARTED, kind }) as HearsayEvent));
   await close(await follow(directory));
   expect(published("over")).toEqual([outcome]);
 });

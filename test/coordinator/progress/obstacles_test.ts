@@ -8,7 +8,7 @@ import { describeDown, describeObstacle } from "../../../coordinator/progress/pr
 import { explainTimeout } from "../../../coordinator/results/run_facts.ts";
 import { RunTally } from "../../../coordinator/progress/run_tally.ts";
 import { createShares } from "../../../coordinator/lifecycle/shares.ts";
-import type { HearsayEvent } from "../../../lib/events.ts";
+import type { EventOf, HearsayEvent } from "../../../lib/events.ts";
 import { type FaultPlan, NO_FAULTS } from "../../../lib/faults/plan.ts";
 import { robotId } from "../../../lib/ids.ts";
 import { groupNames } from "../../../robots/redis/robot_groups.ts";
@@ -17,7 +17,7 @@ import { RUN_CONFIG } from "../../support/run_config.ts";
 
 const R3 = [robotId("r3")];
 const PARTITION: FaultPlan = { rules: [{ kind: "partition", groups: [["r1"]] }] };
-const ticked = (robot: string, known: number): HearsayEvent => ({
+const ticked = (robot: string, known: number): EventOf<"ticked"> => ({
   kind: "ticked",
   robot,
   generation: 1,
@@ -110,9 +110,10 @@ test("does not count the words that a robot other than the best one has learned"
 test("names a process that has stopped reporting", () => {
   const frozen = { ...ticked("r2", 3), count: 0, atMs: 0 };
   expect(diagnose([3], {}, {}, [frozen])?.reason).toContain("(r2 has stopped reporting; faults");
-  expect(diagnose([9], {}, {}, [frozen, { ...frozen, kind: "winner" }])?.reason).toBe(
-    "r2 has stopped reporting; r2 has won but has not written the file",
-  );
+  expect(
+    diagnose([9], {}, {}, [frozen, { kind: "winner", robot: "r2", generation: 1, atMs: 0 }])
+      ?.reason,
+  ).toBe("r2 has stopped reporting; r2 has won but has not written the file");
 });
 
 test("needs the robot that holds the winner key, although others have the whole secret", () => {

@@ -1,7 +1,7 @@
 /** Tests how RunTally aggregates events. */
 import { describe, expect, test } from "vitest";
 import { type RobotTally, RunTally } from "../../../coordinator/progress/run_tally.ts";
-import type { HearsayEvent } from "../../../lib/events.ts";
+import type { EventFields, EventKind, EventOf, HearsayEvent } from "../../../lib/events.ts";
 import { merged } from "../terminal/views.ts";
 
 function tallyOf(...events: HearsayEvent[]): RunTally {
@@ -27,11 +27,14 @@ describe("RunTally", () => {
       "truncated",
       "rejected",
     ] as const;
-    const tally = tallyOf(...kinds.map((kind, i) => ({ kind, robot: "r1", count: 10 ** i })));
+    const tally = tallyOf(
+      ...kinds.map((kind, i) => ({ kind, robot: "r1", count: 10 ** i }) as HearsayEvent),
+    );
     expect(tally.messages).toEqual({
       sent: 1,
       delivered: 10,
       lost: 100,
+      unreachable: 0,
       duplicated: 1000,
       delayed: 110_000,
       corrupted: 11_000_000,
@@ -43,7 +46,9 @@ describe("RunTally", () => {
     const tally = tallyOf(
       ...["r1", "r2", "r3", "r4"].map((robot) => startedComplete(robot)),
       { kind: "removed", robot: "r3", generation: 1 },
-      ...["r3", "r4"].map((robot) => ({ kind: "died", robot, generation: 1 }) as const),
+      ...["r3", "r4"].map(
+        (robot) => ({ kind: "died", cause: "injected", robot, generation: 1 }) as const,
+      ),
     );
     expect(tally).toMatchObject({
       started: 4,
@@ -62,11 +67,11 @@ describe("RunTally", () => {
 
   test("counts how often each fault rule fired", () => {
     const tally = tallyOf(
-      { kind: "lost", robot: "r1", count: 2, reason: "lose" },
-      { kind: "lost", robot: "r2", count: 3, reason: "lose" },
+      { kind: "lost", cause: "injected", robot: "r1", count: 2, reason: "lose" },
+      { kind: "lost", cause: "injected", robot: "r2", count: 3, reason: "lose" },
       { kind: "delayed", robot: "r2", count: 1, reason: "delay" },
       { kind: "faulted", robot: "r1", count: 4, reason: "stop" },
-      { kind: "lost", robot: "r2", count: 9 },
+      { kind: "lost", cause: "injected", robot: "r2", count: 9 },
     );
     expect([...tally.fired]).toEqual([
       ["lose", 5],
@@ -159,7 +164,7 @@ describe("RunTally with a dead process", () => {
   const group = { robot: "r1-r5", generation: 1 };
   const progress = { known: 8, total: 8, robotsStarted: 5, robotsComplete: 5 };
   const converged: HearsayEvent = { kind: "converged", ...group, ...progress };
-  const died: HearsayEvent = { kind: "died", ...group };
+  const died: EventOf<"died"> = { kind: "died", cause: "injected", ...group };
 
   test.each<[string, number, HearsayEvent[]]>([
     ["a death", 0, [died]],
@@ -185,10 +190,11 @@ describe("RunTally with a dead process", () => {
 
 test("lists the robots that are down inside a live group", () => {
   const tally = new RunTally(["r1-r3"], { robots: 3, robotsPerProcess: 3 });
-  for (const robot of ["r1", "r2"]) tally.apply({ kind: "died", robot, generation: 1 });
+  for (const robot of ["r1", "r2"])
+    tally.apply({ kind: "died", cause: "injected", robot, generation: 1 });
   tally.apply({ kind: "restarted", robot: "r1", generation: 2 });
   expect(tally.down).toEqual(["r2"]);
-  tally.apply({ kind: "died", robot: "r1-r3", generation: 1 });
+  tally.apply({ kind: "died", cause: "injected", robot: "r1-r3", generation: 1 });
   expect(tally.down).toEqual(["r1-r3"]);
   tally.apply({ kind: "restarted", robot: "r1-r3", generation: 2 });
   tally.apply({ kind: "started", robot: "r1-r3", generation: 2, known: 0, total: 3 });
@@ -198,12 +204,13 @@ test("lists the robots that are down inside a live group", () => {
 describe("RunTally, event by event", () => {
   const GROUP = "r1-r3";
   const PROGRESS = { known: 4, total: 8, robotsStarted: 3 };
-  const event = (kind: HearsayEvent["kind"], fields: Partial<HearsayEvent> = {}): HearsayEvent => ({
-    kind,
-    robot: GROUP,
-    generation: 1,
-    ...fields,
-  });
+  const event = <Kind extends EventKind>(kind: Kind, fields: EventFields = {}) =>
+    ({
+      kind,
+      robot: GROUP,
+      generation: 1,
+      ...fields,
+    }) as EventOf<Kind>;
   const warning = (text: string, fields = {}) => event("warning", { reason: text, ...fields });
   const member = { robot: "r2" };
   const second = { generation: 2 };
@@ -334,7 +341,7 @@ describe("RunTally, event by event", () => {
 
 test("tells the faults of processes from those of messages", () => {
   const tally = new RunTally(["r1"]);
-  tally.apply({ kind: "lost", robot: "r1", reason: "drop" });
+  tally.apply({ kind: "lost", cause: "injected", robot: "r1", reason: "drop" });
   tally.apply({ kind: "faulted", robot: "r1", reason: "crash" });
   expect([...tally.processFaults]).toEqual(["crash"]);
 });

@@ -1,7 +1,7 @@
 /** Tests how the samples of several processes become the measurements of a run. */
 import { expect, test } from "vitest";
 import { RunTally } from "../../../coordinator/progress/run_tally.ts";
-import type { HearsayEvent } from "../../../lib/events.ts";
+import type { EventOf, HearsayEvent } from "../../../lib/events.ts";
 import { GossipTimeline } from "../../../lib/gossip/measurements.ts";
 import { measured, merged } from "../terminal/views.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
@@ -24,7 +24,13 @@ const late = measured(
   { 1015: { ticks: 1 }, 1200: { ticks: 4, complete: 2 }, 1300: { messages: 5 } },
   { completed: [3, 4] },
 );
-const died = { kind: "died", robot: "r1-r2", generation: 1, atMs: 1100 } as const;
+const died = {
+  kind: "died",
+  cause: "injected",
+  robot: "r1-r2",
+  generation: 1,
+  atMs: 1100,
+} as const;
 
 test("orders batches by their times, and ignores repeated batches and robots that joined", () => {
   const joined = measured("r5-r6", { 1001: { ticks: 9, complete: 2 } }, { completed: [5, 6] });
@@ -70,7 +76,7 @@ test("keeps a day in fewer than 50,000 samples, each within 0.1% of its time", (
   expect(timeline.samples.length).toBeLessThan(50_000);
 });
 
-test.each<[string, number, Partial<HearsayEvent>, number | null]>([
+test.each<[string, number, Partial<EventOf<"measured">>, number | null]>([
   ["is the larger count if only one of them received messages", 0, {}, 0.5],
   ["is unknown if their words may overlap", 1, {}, null],
   ["is 1 if every robot has been complete", 1, { completed: [1, 2] }, 1],

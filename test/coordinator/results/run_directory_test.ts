@@ -63,11 +63,11 @@ test("writes one line per event and flushes the log on close", async () => {
   await directory.create();
   const many = 20_000;
   const reason = `a\nb${"x".repeat(200)}`;
-  for (let i = 1; i <= many; i++) directory.log({ kind: "sent", robot: "r1", count: i, reason });
+  for (let i = 1; i <= many; i++) directory.log({ kind: "delayed", robot: "r1", count: i, reason });
   await directory.close();
   const logged = await events(directory);
   expect(logged).toHaveLength(many);
-  expect(logged[many - 1]).toEqual({ kind: "sent", robot: "r1", count: many, reason });
+  expect(logged[many - 1]).toEqual({ kind: "delayed", robot: "r1", count: many, reason });
 });
 
 test("encodes Buffers and Uint8Arrays as base64", async () => {

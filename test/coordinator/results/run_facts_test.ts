@@ -106,7 +106,16 @@ test("returns exactly the documented fields", () => {
     "run seed faults robots robotsAbsentAtStart startupMs robotsStarted robotsComplete down hosts ending violationCount host file copy bytes sha256 elapsedMs convergedMs measurements overload messages protocol topology network diedOut hasStopped payloadMessages ticks restarts violations quarantined claims attempts lostAttempts";
   expect(Object.keys(resultOf(finished([]))).sort()).toEqual(names.split(" ").sort());
   expect(Object.keys(resultOf(finished([])).messages).sort()).toEqual(
-    ["sent", "delivered", "lost", "duplicated", "delayed", "corrupted", "rejected"].sort(),
+    [
+      "sent",
+      "delivered",
+      "lost",
+      "unreachable",
+      "duplicated",
+      "delayed",
+      "corrupted",
+      "rejected",
+    ].sort(),
   );
 });
 
@@ -211,7 +220,7 @@ function reasonFor(...events: HearsayEvent[]): string {
 test("says why not all robots had the secret", () => {
   const first = measured("r1", { 1100: { complete: 1 } }, { completed: [1] });
   const second = measured("r2", { 1300: { complete: 1 } }, { completed: [2] });
-  const died = { kind: "died", robot: "r1", generation: 1, atMs: 1200 } as const;
+  const died = { kind: "died", cause: "injected", robot: "r1", generation: 1, atMs: 1200 } as const;
   expect(reasonFor(first)).toBe("not before the run ended");
   expect(reasonFor(second, written)).toMatch(/first win ended the run early.*--wait-for-all/);
   expect(reasonFor(first, died, second, written)).toMatch(/^not all at once/);

@@ -29,7 +29,7 @@ const BUSY = viewOf({
   events: [
     { kind: "sent", robot: "r1", count: 1234 },
     { kind: "received", robot: "r2", count: 1000 },
-    { kind: "lost", robot: "r1", count: 234, reason: "drop 30% of messages" },
+    { kind: "lost", cause: "injected", robot: "r1", count: 234, reason: "drop 30% of messages" },
     { kind: "restarted", robot: "r2", generation: 1, count: 2 },
     { kind: "winner", robot: "r1" },
   ],
@@ -66,7 +66,7 @@ describe("frame", () => {
   test("marks a killed robot as down until its next generation reports progress", () => {
     const view = viewOf({ known: [20, 20] });
     const row = (): string | undefined => draw(view).find((line) => line.startsWith(" r1"));
-    view.tally.apply({ kind: "died", robot: "r1", generation: 1 });
+    view.tally.apply({ kind: "died", cause: "injected", robot: "r1", generation: 1 });
     expect(row()).toMatch(/ 0% .* down$/);
     view.tally.apply({ kind: "restarted", robot: "r1", generation: 2 });
     expect(row()).toMatch(/down$/);
@@ -270,6 +270,7 @@ describe("limited space", () => {
   test("adds up the faults that it omits", () => {
     const events = [1, 2, 3, 4, 5].map((count) => ({
       kind: "lost" as const,
+      cause: "injected" as const,
       robot: "r1",
       count,
       reason: `rule ${count}`,

@@ -2,7 +2,7 @@
 import { Writable } from "node:stream";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { PlainView } from "../../../coordinator/terminal/plain_view.ts";
-import type { EventCause, HearsayEvent } from "../../../lib/events.ts";
+import type { EventOf, HearsayEvent } from "../../../lib/events.ts";
 import { STARTED_AT_MS, viewOf, type ViewOptions } from "./views.ts";
 
 beforeEach(() => {
@@ -111,7 +111,7 @@ test("prints no line for routine events such as sent messages", () => {
     { kind: "sent", robot: "r1", count: 5 },
     { kind: "converged", robot: "r1-r5" },
     { kind: "written", robot: "r1" },
-    { kind: "died", robot: "r1" },
+    { kind: "died", cause: "injected", robot: "r1" },
   ]);
   expect(lines()).toHaveLength(1);
 });
@@ -129,7 +129,7 @@ test.for<[ViewOptions, string]>([
   expect(lines()).toEqual([`   0.0 s  ${line}`]);
 });
 
-function hindered(cause: EventCause): ViewOptions {
+function hindered(cause: NonNullable<EventOf<"hindered">["cause"]>): ViewOptions {
   return {
     known: [20],
     events: [{ kind: "hindered", robot: "r1", generation: 1, cause, reason: "any text" }],
@@ -159,7 +159,12 @@ test.for([
   [["r1", "r2"], "r1, r2 are down"],
 ] as const)("reports the deaths of %j", ([robots, summary]) => {
   const { view, lines } = setUp();
-  const events = robots.map((robot): HearsayEvent => ({ kind: "died", robot, generation: 1 }));
+  const events = robots.map((robot): HearsayEvent => ({
+    kind: "died",
+    cause: "injected",
+    robot,
+    generation: 1,
+  }));
   view.update(viewOf({ known: [1, 1], events }), events);
   expect(lines()[0]).toBe("   0.0 s  r1 is down");
   expect(lines().at(-1)).toContain(`; ${summary};`);

@@ -40,7 +40,7 @@ function draw(view: RunView): string[] {
 test("shows the words of one robot, and follows another when that robot dies", () => {
   const view = viewWith("one two\nthree four", [knows("r1", 2, 0b0101), knows("r2", 1, 0b1000)]);
   expect(draw(view)).toEqual([" secret     r1 knows 2 of 4 words", " one ░░░ three ░░░░"]);
-  view.tally.apply({ kind: "died", robot: "r1", generation: 1 });
+  view.tally.apply({ kind: "died", cause: "injected", robot: "r1", generation: 1 });
   expect(draw(view)).toEqual([" secret     r2 knows 1 of 4 words", " ░░░ ░░░ ░░░░░ four"]);
 });
 

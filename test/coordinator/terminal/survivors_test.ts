@@ -14,7 +14,7 @@ test("shows victims as crashed, whether they were complete, down or had never st
   const config = { ...base.config, crashPlan };
   const tally = new RunTally(base.slots, config);
   for (const robot of ["r1", "r2", "r4", "r5"]) tally.apply(merged(robot, 20, 20));
-  tally.apply({ kind: "died", robot: "r2", generation: 1 });
+  tally.apply({ kind: "died", cause: "injected", robot: "r2", generation: 1 });
   expect(tally).toMatchObject({ complete: 2, down: ["r2"], missing: 1 });
 
   // The coordinator applies its own event again when it reads the stream.

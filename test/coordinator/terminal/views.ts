@@ -8,7 +8,7 @@ import { RunTally } from "../../../coordinator/progress/run_tally.ts";
 import { isRunName } from "../../../robots/redis/keys.ts";
 import type { RunView } from "../../../coordinator/terminal/run_view.ts";
 import { robotId } from "../../../lib/ids.ts";
-import type { HearsayEvent } from "../../../lib/events.ts";
+import type { EventOf, HearsayEvent } from "../../../lib/events.ts";
 import type { TerminalLine } from "../../../ui/terminal/line.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
 
@@ -73,8 +73,8 @@ export function merged(
   robot: string,
   known: number,
   total: number,
-  fields: Partial<HearsayEvent> = {},
-): HearsayEvent {
+  fields: Partial<EventOf<"merged">> = {},
+): EventOf<"merged"> {
   return {
     kind: "merged",
     robot,
@@ -96,8 +96,8 @@ export function styledTexts(lines: readonly TerminalLine[], style: string): stri
 export function measured(
   robot: string,
   work: Record<number, Partial<TimelineSample>>,
-  fields: Partial<HearsayEvent> = {},
-): HearsayEvent {
+  fields: Partial<EventOf<"measured">> = {},
+): EventOf<"measured"> {
   const timeline = new GossipTimeline();
   for (const [atMs, counts] of Object.entries(work))
     Object.assign(timeline.at(Number(atMs)), counts);

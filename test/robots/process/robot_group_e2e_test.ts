@@ -374,7 +374,7 @@ describe("ending", () => {
 
   test.each([
     ["r1", [{ kind: "panic" }], []],
-    ["r1-r2", [], [{ robot: r1, reason: "invariant violated" }]],
+    ["r1-r2", [], [{ robot: r1, cause: "violation" }]],
   ])("a forged word ends only the robot that received it in %s", async (name, expected, deaths) => {
     const { start, poll, ends, deliver, reported } = await setUp(name);
     await start();

@@ -62,7 +62,7 @@ test("blocks until an event arrives or the timeout elapses", async () => {
 
 test("stores kind, robot and count as plain-text fields", async () => {
   const { redis, keys } = await fixture();
-  await appendEvents(redis, keys, [{ kind: "lost", robot: "r2", count: 7 }]);
+  await appendEvents(redis, keys, [{ kind: "lost", cause: "injected", robot: "r2", count: 7 }]);
   const [[, fields]] = (await redis.xrange(keys.events, "-", "+")) as [[string, string[]]];
   expect(fields.slice(0, 6)).toEqual(["kind", "lost", "robot", "r2", "count", "7"]);
 });
@@ -108,7 +108,10 @@ test("describes each event in its text field", async () => {
   const robot = "r1";
   const table: [HearsayEvent, string][] = [
     [{ kind: "sent", robot, count: 3, peers: ["r2", "r4"] }, "r1 sent 3 messages to r2, r4"],
-    [{ kind: "lost", robot, peers: [], reason: "10% loss" }, "r1 lost 1 message: 10% loss"],
+    [
+      { kind: "lost", cause: "injected", robot, peers: [], reason: "10% loss" },
+      "r1 lost 1 message: 10% loss",
+    ],
     [{ kind: "received", robot, peers: ["r2"] }, "r1 received 1 message from r2"],
     [{ kind: "rejected", robot, peers: ["r2"] }, "r1 could not deliver 1 message to r2"],
     [
@@ -124,8 +127,14 @@ test("describes each event in its text field", async () => {
     [{ kind: "planned", robot: "", reason: '{"rules":[]}' }, "the run has a new fault plan"],
     [{ kind: "stuck", robot: "", reason: "why" }, "the run cannot finish: why"],
     [{ kind: "stuck", robot: "" }, "the run can finish again"],
-    [{ kind: "died", robot, reason: "x".repeat(291) }, `r1 died: ${"x".repeat(291)}`],
-    [{ kind: "died", robot, reason: "x".repeat(292) }, `r1 died: ${"x".repeat(291)}...`],
+    [
+      { kind: "died", cause: "injected", robot, reason: "x".repeat(291) },
+      `r1 died: ${"x".repeat(291)}`,
+    ],
+    [
+      { kind: "died", cause: "injected", robot, reason: "x".repeat(292) },
+      `r1 died: ${"x".repeat(291)}...`,
+    ],
   ];
   await appendEvents(
     redis,

@@ -91,7 +91,12 @@ describe("EventRecording: messages", () => {
 });
 
 function at(atMs: number, kind: HearsayEvent["kind"], known?: number): HearsayEvent {
-  return { kind, robot: "r2", atMs, ...(known !== undefined && { known, total: 4 }) };
+  return {
+    kind,
+    robot: "r2",
+    atMs,
+    ...(known !== undefined && { known, total: 4 }),
+  } as HearsayEvent;
 }
 
 describe("EventRecording: robots", () => {
@@ -146,7 +151,7 @@ describe("EventRecording: groups", () => {
       histogram: emptyHistogram().with(3, 50).with(11, 30),
     });
     recording.apply({ kind: "written", robot: "r7" });
-    recording.apply({ kind: "died", robot: "r8" });
+    recording.apply({ kind: "died", cause: "injected", robot: "r8" });
     const run = new RunData({
       ...METADATA,
       ...recording.nodeMetadata,

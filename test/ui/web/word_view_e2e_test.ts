@@ -314,14 +314,20 @@ it("does not guess how a killed robot got a word that it passed on", async () =>
     { kind: "started", robot: "r1" },
     { kind: "started", robot: "r2", learned: none },
     { kind: "started", robot: "r3", learned: none },
-    { kind: "died", robot: "r2", learned: null },
+    { kind: "died", cause: "injected", robot: "r2" },
     { kind: "started", robot: "r2", generation: 2, learned: none },
     { kind: "merged", robot: "r2", generation: 2, messageIds: ["r1-1-9"] },
     { kind: "merged", robot: "r3", messageIds: ["r2-1-4"] },
   ];
   report.start(30);
   for (const [i, event] of events.entries()) {
-    report.onEvent({ generation: 1, seq: i + 1, atMs: 15 * i, learned: toWordSet([0]), ...event });
+    report.onEvent({
+      generation: 1,
+      seq: i + 1,
+      atMs: 15 * i,
+      ...(event.kind !== "died" && { learned: toWordSet([0]) }),
+      ...event,
+    } as HearsayEvent);
   }
   const times = { startedAtMs: 30, startup: { durationMs: 30, absent: [] }, endedAtMs: 200 };
   const facts = finishedFacts({

@@ -20,6 +20,7 @@ interface TimedBlock {
     readonly sent: number;
     readonly sentByName?: readonly (readonly [name: string, count: number])[];
     readonly lost: number;
+    readonly unreachable?: number;
     readonly restarts: number;
     /** Number of robots that have not started. */
     readonly missing: number;
@@ -122,12 +123,13 @@ export function startLiveView(
     const block = JSON.parse(data) as TimedBlock;
     blocks.push(block);
     applyBlock(block);
-    const { sent, sentByName, lost, restarts, missing } = block.figures;
+    const { sent, sentByName, lost, unreachable, restarts, missing } = block.figures;
+    const outage = unreachable ? `, ${formatThousands(unreachable)} not confirmed by Redis` : "";
     const names = sentByName ? ` (${formatCountsByName(sentByName)})` : "";
     const notStarted = missing > 0 ? `, ${pluralize(missing, "robot")} not started` : "";
     // Hide the totals until the first message is sent.
     if (figures !== null && sent > 0)
-      figures.textContent = `${pluralize(sent, "message")} sent${names}, ${formatThousands(lost)} lost, ${pluralize(restarts, "restart")}${notStarted}`;
+      figures.textContent = `${pluralize(sent, "message")} sent${names}, ${formatThousands(lost)} lost${outage}, ${pluralize(restarts, "restart")}${notStarted}`;
     player.refresh();
     if (block.untilS > listedS + LIST_REFRESH_S) listMessages();
   };
