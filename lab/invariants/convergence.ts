@@ -75,7 +75,7 @@ export class Convergence extends Findings implements Checker {
     const only = problems.length === 1 ? problems[0] : undefined;
     if (this.#hasDiedOut)
       return `gossip died out: ${only ?? `${count} lack words${this.#maySplit ? " that a neighbor has" : ""}`}`;
-    return `gossip was still active at the deadline: ${only ?? `${count} ${this.#truth.stream ? "lack words" : "are not done"}`}`;
+    return `gossip was still active at the deadline: ${only ?? `${count} ${hasWinner(this.#truth) ? "are not done" : "lack words"}`}`;
   }
 
   #checkRobot(index: number, views: readonly (RobotView | undefined)[]): string | undefined {
