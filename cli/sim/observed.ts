@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { writeFileSync } from "node:fs";
 import type { SweepResult } from "../../lab/sweep/sweep.ts";
 import { formatThousands } from "../../lib/format.ts";
 import {
@@ -12,13 +11,13 @@ import {
   namesOf,
   type ObservedRound,
 } from "../../lib/gossip/observation.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
 import type { GossipTally } from "../../results/gossip_tally.ts";
 import { renderLine } from "../../ui/terminal/line.ts";
 import { observationLines } from "../../results/observation_lines.ts";
 import { table } from "../../ui/terminal/table.ts";
 import { glyphsOf, hasColor, type Output } from "../../ui/terminal/terminal.ts";
 import { columnsOf, printNotice } from "../../ui/terminal/wrap.ts";
+import { writeOutput } from "../../lib/storage/write_output.ts";
 
 /** Returns a table with the curves of one run, or with the final values of several. */
 export function observedTable(
@@ -59,9 +58,5 @@ export function saveCurve({ tally, interrupted }: SweepResult<GossipTally>, path
   const observation = tally.totals.observation ?? { names: namesOf(curve), curve };
   if (observation.curve.length === 0)
     return printNotice(`note: ${path} was not written, as no round was observed`);
-  try {
-    writeFileSync(path, curveCsv(observation));
-  } catch (error) {
-    throw new UserError(`cannot write the curve ${path}: ${(error as Error).message}`);
-  }
+  writeOutput(path, curveCsv(observation), `the curve ${path}`);
 }

@@ -117,8 +117,9 @@ async function setUp(overrides: Overrides = {}) {
         return undefined;
       }),
     perform() {
-      const outcome = run.perform().then(({ facts: { real }, ...rest }) => ({
+      const outcome = run.perform().then(({ facts: { real, neverFired }, ...rest }) => ({
         ...rest,
+        neverFired,
         result: real.result,
         problems: causesOf(rest.verdict).map(({ fact }) => fact),
         warnings: real.warnings,
