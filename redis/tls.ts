@@ -8,7 +8,7 @@ import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 
-import { UserError } from "../lib/platform/user_error.ts";
+import { usageError } from "../lib/platform/user_error.ts";
 import { decodeText } from "../lib/platform/read_input.ts";
 
 /** Environment variables for the CA certificate, client certificate and client key paths (PEM). */
@@ -34,11 +34,11 @@ export function tlsOptions(env: NodeJS.ProcessEnv): ConnectionOptions {
       options[option as keyof typeof VARIABLES] = decodeText(readFileSync(path));
     } catch (error) {
       const { code = "unknown error" } = error as NodeJS.ErrnoException;
-      throw new UserError(`cannot read the ${variable} file ${path}: ${code}`, 2);
+      throw usageError(`cannot read the ${variable} file ${path}: ${code}`);
     }
   }
   if ((options.cert === undefined) !== (options.key === undefined)) {
-    throw new UserError(`${VARIABLES.cert} and ${VARIABLES.key} must be set together`, 2);
+    throw usageError(`${VARIABLES.cert} and ${VARIABLES.key} must be set together`);
   }
   return options;
 }

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { UserError } from "../lib/platform/user_error.ts";
+import { usageError, type UserError } from "../lib/platform/user_error.ts";
 
 export interface RedisEndpoint {
   readonly host: string;
@@ -183,7 +183,7 @@ function credentialsOf(username: string | null, password?: string | null): Crede
 }
 
 function invalidUrl(reason = `expected ${FORM}`): UserError {
-  return new UserError(`invalid Redis URL: ${reason}`, 2);
+  return usageError(`invalid Redis URL: ${reason}`);
 }
 
 /** Detects `?tls=true`, `?ssl=1`, `?sslmode=require` and similar parameters. */

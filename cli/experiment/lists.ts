@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import { product, type SettingLists } from "../../lab/experiment/plan.ts";
 import { PARAMETER_START, withoutParameters } from "../../lib/gossip/parameters.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError } from "../../lib/platform/user_error.ts";
 import { listSettings, type NamedSetting } from "../../robots/settings.ts";
 import { settingOption } from "../shared/setting_options.ts";
 
@@ -66,9 +66,8 @@ export function splitList(setting: NamedSetting, text: string): string[] {
     else values.push(piece.trim());
   }
   if (values.slice(1).some((value) => /^0\d\d/.test(value) && !existsSync(value)))
-    throw new UserError(
+    throw usageError(
       `cannot use ${setting.flag} ${text}: commas separate values, so write 1000 instead of 1,000`,
-      2,
     );
   return setting.type === "name|file" ? values.flatMap(expandParameters) : values;
 }

@@ -5,7 +5,7 @@
  * @module
  */
 import { lookup } from "node:dns/promises";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError, UserError } from "../../lib/platform/user_error.ts";
 import { ROBOTS_MAX } from "../../robots/settings.ts";
 
 /** Returns the number of hosts to wait for: one for each IPv4 address of `hostname`, if any. */
@@ -22,9 +22,8 @@ export async function discoverRobots(hostname: string, robotsPerProcess = 1): Pr
   const processes = await countAddresses(hostname);
   const robots = processes * robotsPerProcess;
   if (robots <= ROBOTS_MAX) return robots;
-  throw new UserError(
+  throw usageError(
     `a run can have at most ${ROBOTS_MAX} robots, but ${hostname} has ${processes} processes of ${robotsPerProcess}; start fewer processes or lower --robots-per-process`,
-    2,
   );
 }
 

@@ -5,7 +5,7 @@
  */
 import type { Command } from "commander";
 import { readKeptResults } from "../../coordinator/results/kept_results.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError, UserError } from "../../lib/platform/user_error.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";
 
@@ -28,7 +28,7 @@ Exit codes: 0 the archive was written; 1 Redis has no results for the run;
     )
     .action(async (run: RunName, flags: RunFlags) => {
       if (process.stdout.isTTY)
-        throw new UserError("cannot write an archive to a terminal: add | tar -xvf -", 2);
+        throw usageError("cannot write an archive to a terminal: add | tar -xvf -");
       process.stdout.write(await withRun(run, flags, archiveOf));
     });
 }

@@ -8,7 +8,7 @@ import { describeRule } from "../../lib/faults/describe.ts";
 import { type FaultPlan, NO_FAULTS, type Rule } from "../../lib/faults/plan.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { parsePlan } from "../../lib/faults/parse_plan.ts";
-import { refuseInvalid, UserError } from "../../lib/platform/user_error.ts";
+import { refuseInvalid, usageError, type UserError } from "../../lib/platform/user_error.ts";
 import { changeFaults, withoutPartitions } from "../../coordinator/nemesis/change_faults.ts";
 import { type MessageFaultSettings, readPlan, rulesOf } from "../../coordinator/settings/faults.ts";
 import { faultOptions } from "../shared/setting_options.ts";
@@ -101,29 +101,29 @@ function checkUsage(action: Action, args: readonly string[], flags: Flags): void
   const given = faultOptions()
     .filter((option) => option.attributeName() in flags)
     .map(({ long }) => long);
-  const usageError = (reason: string): UserError =>
-    new UserError(`cannot run 'faults ${action}': ${reason}`, 2);
+  const misuse = (reason: string): UserError =>
+    usageError(`cannot run 'faults ${action}': ${reason}`);
   if (action !== "set") {
     const [flag] = flags.add ? ["--add", ...given] : given;
-    if (flag !== undefined) throw usageError(`${flag} only applies to the 'set' action`);
+    if (flag !== undefined) throw misuse(`${flag} only applies to the 'set' action`);
   }
   if (action !== "partition" && flags.oneWay) {
-    throw usageError("--one-way only applies to the 'partition' action");
+    throw misuse("--one-way only applies to the 'partition' action");
   }
   if (action === "set") {
-    if (args.length > 1) throw usageError(`expected at most one plan file, got ${args.length}`);
+    if (args.length > 1) throw misuse(`expected at most one plan file, got ${args.length}`);
     if (args.length === 0 && given.length === 0) {
-      throw usageError("expected a fault plan file or at least one fault flag, such as --loss 0.3");
+      throw misuse("expected a fault plan file or at least one fault flag, such as --loss 0.3");
     }
   } else if (action === "partition") {
     if (flags.oneWay && args.length !== 2) {
-      throw usageError(
+      throw misuse(
         `--one-way needs two groups of robots (such as 'r1,r2 r3,r4'), got ${args.length}`,
       );
     }
-    if (args.length === 0) throw usageError("expected at least one group of robots, such as r1,r2");
+    if (args.length === 0) throw misuse("expected at least one group of robots, such as r1,r2");
   } else if (args[0] !== undefined) {
-    throw usageError(`unexpected argument ${args[0]}`);
+    throw misuse(`unexpected argument ${args[0]}`);
   }
 }
 

@@ -5,7 +5,7 @@
  * @module
  */
 import { splitParameters } from "../../lib/gossip/parameters.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError } from "../../lib/platform/user_error.ts";
 import { PROTOCOL_NAMES, type ProtocolChoice } from "../../robots/protocols/choice.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
@@ -45,9 +45,8 @@ export class HostProtocolFile {
     const isInCompose = process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined;
     if (source === undefined) {
       const option = isInCompose ? "HEARSAY_PROTOCOL_FILE or HEARSAY_PROTOCOL_DIR" : "--protocol";
-      throw new UserError(
+      throw usageError(
         `it uses the protocol file ${name}; copy that file and its imports to this host, and pass it with ${option}`,
-        2,
       );
     }
     // Compose mounts the file's inode, so a container keeps a file that an editor has replaced.
@@ -55,9 +54,8 @@ export class HostProtocolFile {
       ? "; update the file on that host's machine, and then run 'docker compose restart robot' there, because a running container can keep the old file"
       : "";
     const subject = `${source.name}${source.imports?.length ? " with its imports" : ""}`;
-    throw new UserError(
+    throw usageError(
       `${subject} (sha256 ${abbreviate(source.sha256)}) differs from the run's protocol file ${name} (sha256 ${abbreviate(protocol.sha256)})${remedy}`,
-      2,
     );
   }
 }

@@ -16,7 +16,7 @@ import { checkOutput } from "../../coordinator/results/run_directory.ts";
 import { prepareRobotProgram } from "../../coordinator/host/robot_program.ts";
 import { upMetric } from "../../coordinator/page/metrics.ts";
 import type { RunOptions } from "../../coordinator/options.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError } from "../../lib/platform/user_error.ts";
 import type { RunDisplay } from "../../coordinator/terminal/run_view.ts";
 import { createDisplay } from "../../coordinator/terminal/display.ts";
 import { robotsInPlan } from "../../lib/faults/plan.ts";
@@ -206,7 +206,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const launch = { ...flags, ...(await discoverMachines(flags)) };
   const plan = planRun({ ...(flags.control && { timeoutMs: DAY_MS }), ...given }, launch);
   if (!hasWinner(plan) && (flags.showSecret || flags.out !== undefined))
-    throwUsageError(
+    throw usageError(
       `cannot use ${flags.showSecret ? "--show-secret" : "--out"} with ${plan.stream ? "--publish-every" : `the protocol ${plan.protocol.name}`}: ${explainNoWinner(plan)}`,
     );
   const options: RunOptions = {
@@ -245,7 +245,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   if (redis === undefined) return;
   try {
     if (options.keepResults && redis.private)
-      throwUsageError(
+      throw usageError(
         "cannot use --keep-results with a Redis that stops with the run: pass --redis",
       );
     await outlastOutage(() => checkRequirements(redis.url, runRequirements(options)), {
@@ -298,7 +298,7 @@ function pageAddress(flags: Flags, command: Command): ListenOptions | undefined 
   if (flags.watch || findExplicitOption(command, (name) => PAGE_ADDRESS.has(name)))
     return listenOptionsOf(flags);
   if (command.getOptionValueSource("allowedHosts") === "cli")
-    throwUsageError("cannot use --allowed-hosts without a page: add --watch or --control");
+    throw usageError("cannot use --allowed-hosts without a page: add --watch or --control");
   return undefined;
 }
 
@@ -338,8 +338,4 @@ function warnOnFrequentKills({ killEveryMs, robots }: RunOptions): void {
   printNotice(
     `warning: with --kill-every ${durationArgument(killEveryMs)}, the ${robots} robots have an average uptime of ${formatDuration(killEveryMs * robots)}. Restarts are increasingly delayed when uptime is below ${formatDuration(HEALTHY_MS)}, so the run may never finish. Set --kill-every to at least ${durationArgument(minimumMs)}`,
   );
-}
-
-function throwUsageError(problem: string): never {
-  throw new UserError(problem, 2);
 }

@@ -17,7 +17,7 @@ import {
 import type { ListenOptions } from "../../ui/web/http_server.ts";
 import { serveReport } from "../../coordinator/page/serve_report.ts";
 import { openRunPage } from "../../coordinator/page/run_page.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError } from "../../lib/platform/user_error.ts";
 import type { ClusterFlags } from "../shared/mesh_flags.ts";
 import { sleep } from "../../lib/platform/deadline.ts";
 import { ignoreOutage } from "../../redis/errors.ts";
@@ -123,7 +123,7 @@ async function perform(
   const accept = (what: string, ...used: readonly string[]): void => {
     const unused = TARGET_OPTIONS.filter((name) => !used.includes(name));
     const flag = findExplicitOption(command, (name) => unused.includes(name));
-    if (flag !== undefined) throw new UserError(`cannot use ${flag}: the target is ${what}`, 2);
+    if (flag !== undefined) throw usageError(`cannot use ${flag}: the target is ${what}`);
   };
   if (target !== undefined && MEMBER_ADDRESS_PATTERN.test(target)) {
     accept("a mesh", "keyFile", "cluster");
@@ -132,7 +132,7 @@ async function perform(
   }
   if (target !== undefined && !isRunName(target) && !isDirectory(target)) {
     const expected = "a run name, an existing directory, or HOST:PORT of a mesh node";
-    throw new UserError(`cannot watch ${target}: expected ${expected}`, 2);
+    throw usageError(`cannot watch ${target}: expected ${expected}`);
   }
   if (target !== undefined && isRunName(target) && (await namesRun(target, flags, command))) {
     accept("a run", "control", "repeat", "redis", "dir");
@@ -175,9 +175,8 @@ async function showStore(directory: string, options: ListenOptions): Promise<voi
 async function newestIn(dir: string): Promise<RecordedRun> {
   const newest = await newestRun(dir);
   if (newest !== undefined) return newest;
-  throw new UserError(
+  throw usageError(
     `no runs found in ${dir}; specify a run name, a directory, or a mesh member's address (HOST:PORT)`,
-    2,
   );
 }
 

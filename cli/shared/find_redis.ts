@@ -15,7 +15,7 @@ import {
 import { cliCommandIn, readPrivatePassword } from "../../redis/server/private_server.ts";
 import { redactRedisUrl, withPassword } from "../../redis/url.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError, UserError } from "../../lib/platform/user_error.ts";
 import { waitForDisk } from "../../robots/redis/result_directory.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { type RecordedRun, recordedRun } from "../../coordinator/results/run_directory.ts";
@@ -53,9 +53,8 @@ export async function redisOfRun(
     return { ...found, access: { directory, cliCommand: cliCommandIn(directory) } };
   } catch (error) {
     if (!isTrusted && ownPassword && error instanceof RedisRejectedError) {
-      throw new UserError(
+      throw usageError(
         `cannot use Redis at ${redactRedisUrl(url)}: HEARSAY_REDIS_PASSWORD is not sent to a server that only run.json names; if you trust it, pass its URL with --redis`,
-        2,
       );
     }
     if (configuredUrl === undefined && recorded === undefined) {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError, type UserError } from "../../lib/platform/user_error.ts";
 import {
   parseSecrets,
   PASSPHRASE_LENGTH_MIN,
@@ -49,5 +49,5 @@ function readSecrets(path: string, kind: SecretKind): string[] {
 }
 
 function invalidFileError(path: string, kind: SecretKind, problem: string): UserError {
-  return new UserError(`cannot use the ${kind} file ${path}: ${problem}`, 2);
+  return usageError(`cannot use the ${kind} file ${path}: ${problem}`);
 }

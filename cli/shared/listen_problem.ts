@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { listenExitCode, UserError } from "../../lib/platform/user_error.ts";
+import { listenExitCode, usageError, UserError } from "../../lib/platform/user_error.ts";
 import { KeyRequiredError } from "../../mesh/transport/datagrams/datagram_transport.ts";
 import { withFlagNames } from "./mesh_logger.ts";
 
@@ -13,11 +13,10 @@ import { withFlagNames } from "./mesh_logger.ts";
  */
 export function listenProblem(error: unknown, address: string): unknown {
   const { code, message } = error as NodeJS.ErrnoException;
-  if (error instanceof RangeError) return new UserError(withFlagNames(message), 2);
+  if (error instanceof RangeError) return usageError(withFlagNames(message));
   if (error instanceof KeyRequiredError)
-    return new UserError(
+    return usageError(
       `cannot listen on ${address} without --key-file: the address is reachable from other machines`,
-      2,
     );
   if (error instanceof UserError || code === undefined) return error;
   const reason = code === "EADDRINUSE" ? "address already in use" : withFlagNames(message);

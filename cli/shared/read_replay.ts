@@ -6,7 +6,7 @@
 import { existsSync, realpathSync } from "node:fs";
 import { dirname, relative, resolve, sep } from "node:path";
 import { parseReplay, type ReplayFormat } from "../../lib/simulation/replay_file.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError } from "../../lib/platform/user_error.ts";
 import { readText } from "../../lib/platform/read_input.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 
@@ -18,7 +18,7 @@ import { printNotice } from "../../ui/terminal/wrap.ts";
 export function readReplay<T>(path: string, format: ReplayFormat<T>): T {
   const parsed = parseReplay(readText(path, "replay file"), format);
   if (parsed.ok) return parsed.replay;
-  throw new UserError(`cannot use the replay file ${path}: ${parsed.problem}`, 2);
+  throw usageError(`cannot use the replay file ${path}: ${parsed.problem}`);
 }
 
 /**
@@ -36,9 +36,8 @@ export function announceReplayedCode(replayPath: string, codePath: string): void
   const directories = [dirname(replayPath), process.cwd()];
   for (const path of [codePath, target]) {
     if (CODE_EXTENSION.test(path) && directories.some((from) => !isHidden(path, from))) continue;
-    throw new UserError(
+    throw usageError(
       `cannot replay ${replayPath}: it would run ${path}, which is not a visible JavaScript or TypeScript file; if you trust it, rename it and update the replay file`,
-      2,
     );
   }
   printNotice(`this replay runs the code in ${codePath}`);

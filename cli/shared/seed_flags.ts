@@ -5,7 +5,7 @@
  */
 import { InvalidArgumentError, Option } from "commander";
 import { parseSeeds, SEED_MAX, type SeedRange } from "../../lib/simulation/seeds.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError } from "../../lib/platform/user_error.ts";
 
 export interface SeedFlags {
   readonly seed?: string | undefined;
@@ -33,16 +33,15 @@ export function seedRangeOf(
   if (seeds === undefined) return undefined;
   if (typeof seeds !== "number") {
     if (seed === undefined) return seeds;
-    throw new UserError("cannot use --seed with a range of --seeds: use a count instead", 2);
+    throw usageError("cannot use --seed with a range of --seeds: use a count instead");
   }
   const first = seed === undefined ? defaultFirst : Number(seed);
   const maxFirst = SEED_MAX - (seeds - 1);
   // A seed is text, so 007 and 7 select different runs.
   if (/^(0|[1-9]\d*)$/.test(seed ?? "0") && first <= maxFirst)
     return { first, last: first + (seeds - 1) };
-  throw new UserError(
+  throw usageError(
     `--seed must be an integer from 0 to ${maxFirst} to number the runs, got ${seed ?? first}`,
-    2,
   );
 }
 

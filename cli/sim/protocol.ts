@@ -12,7 +12,7 @@ import { crashFailure, protocolFailure } from "../../lab/sweep/robot_target.ts";
 import type { SimulateAsync } from "../../lab/sweep/trial.ts";
 import type { RobotScenario } from "../../lab/simulator/scenario.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError } from "../../lib/platform/user_error.ts";
 import {
   BUILT_IN_PROTOCOLS,
   protocolForRun,
@@ -96,10 +96,7 @@ export function loadRecordedProtocol(
     return { scenario: { ...scenario, protocol }, protocolSource };
   } catch (error) {
     if (!(error instanceof InvalidValueError)) throw error;
-    throw new UserError(
-      `cannot replay ${replayPath} with the protocol ${label}: ${error.message}`,
-      2,
-    );
+    throw usageError(`cannot replay ${replayPath} with the protocol ${label}: ${error.message}`);
   }
 }
 

@@ -7,7 +7,7 @@
 import { spawn } from "node:child_process";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { signalProcess } from "../../lib/platform/signal_process.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError } from "../../lib/platform/user_error.ts";
 import { type GroupLayout, groupNames, groupSize } from "../../robots/redis/robot_groups.ts";
 
 /**
@@ -51,7 +51,7 @@ export function pauseUntilClosed(pid: number): () => void {
 export function refuseProcessPauses(plan: FaultPlan, layout: GroupLayout, host: string): void {
   if (!plan.rules.some(({ kind }) => kind === "pause")) return;
   if (groupNames(layout).every((group) => groupSize(group) > 1)) return;
-  throw new UserError(cannotPauseMessage(host), 2);
+  throw usageError(cannotPauseMessage(host));
 }
 
 export function cannotPauseMessage(host: string): string {

@@ -33,10 +33,11 @@ import { previewSecret } from "../terminal/secret_lines.ts";
 import type { RunDisplay } from "../terminal/run_view.ts";
 import type { RunOptions } from "../options.ts";
 import { RunDirectory } from "../results/run_directory.ts";
-import { createRunConfig, createShares, splitSecret } from "./shares.ts";
+import { createRunConfig, createShares } from "./shares.ts";
 import { explainError, ignoreOutage } from "../../redis/errors.ts";
 import { ignoreAttemptOver } from "../../robots/redis/attempt.ts";
 import { writeEdges } from "../../robots/redis/stored_topology.ts";
+import { splitSecret } from "../../robots/secret/split.ts";
 
 /** How long to wait for the expected hosts. Containers can be slow to start on a busy machine. */
 const HOSTS_TIMEOUT_MS = 30_000;

@@ -14,7 +14,7 @@ import {
   robotsInPlan,
 } from "../../lib/faults/plan.ts";
 import { parsePlan } from "../../lib/faults/parse_plan.ts";
-import { refuseInvalid, UserError } from "../../lib/platform/user_error.ts";
+import { refuseInvalid, usageError, UserError } from "../../lib/platform/user_error.ts";
 import type { RegisteredHost } from "../host/host_registry.ts";
 import { refuseProcessPauses } from "../host/pause.ts";
 import { sortRobots } from "../host/robot_order.ts";
@@ -50,9 +50,8 @@ export async function changeFaults(
   const plan = refuseInvalid("this fault plan", () => parsePlan(changed));
   const claimRule = !hasWinner(description.config) && plan.rules.find(isClaimRule);
   if (claimRule)
-    throw new UserError(
+    throw usageError(
       `cannot use the fault ${claimRule.kind}: ${explainNoWinner(description.config)}`,
-      2,
     );
   await checkRobots(store, robotsInPlan(plan), "cannot use this fault plan");
   for (const heartbeat of await store.redis.hvals(store.keys.hosts)) {
@@ -72,9 +71,8 @@ function withPermanentCrashes(plan: FaultPlan, config: RunConfig): FaultPlan {
   const reason = config.protocol.isObserved
     ? "its survivors were chosen at the start"
     : "the words have already been dealt to its survivors";
-  throw new UserError(
+  throw usageError(
     `cannot add or change a crash-stop rule during a run: ${reason}; start a new run with --crash or --faults`,
-    2,
   );
 }
 
@@ -99,7 +97,7 @@ async function checkRobots(
   const unknown = robots.map((name) => known.findMissing(name)).find(Boolean);
   if (unknown === undefined) return robots as RobotId[];
   const names = formatList(members, NAMES_MAX) || "none";
-  throw new UserError(`${action}: run ${store.run} has no robot ${unknown} (robots: ${names})`, 2);
+  throw usageError(`${action}: run ${store.run} has no robot ${unknown} (robots: ${names})`);
 }
 
 /**
@@ -119,7 +117,7 @@ export async function checkRobotOrGroup(
   if (new RobotRanges([name]).length > 1) {
     const groups = sortRobots(slots.filter((slot) => groupSize(slot) > 1));
     const names = formatList(groups, NAMES_MAX) || "none";
-    throw new UserError(`${action}: run ${store.run} has no group ${name} (groups: ${names})`, 2);
+    throw usageError(`${action}: run ${store.run} has no group ${name} (groups: ${names})`);
   }
   await checkRobots(store, [name], action);
   return name as RobotId;

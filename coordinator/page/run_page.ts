@@ -5,7 +5,7 @@
  * @module
  */
 import { z } from "zod";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError } from "../../lib/platform/user_error.ts";
 import { executePageCommand } from "../nemesis/page_commands.ts";
 import { RunTally } from "../progress/run_tally.ts";
 import { close, connect, whenReady } from "../../redis/connect.ts";
@@ -63,7 +63,7 @@ export async function openRunPage({
     await Promise.all([whenReady(commands), whenReady(blocking)]);
     let store = new RunStore(commands, run);
     const description = await store.describe();
-    if (description === undefined) throw new UserError(`run ${run} not found`, 2);
+    if (description === undefined) throw usageError(`run ${run} not found`);
     const feed = new LiveFeed();
     const emptyTally = new RunTally([], description.config);
     let follower: RunFollower | undefined;

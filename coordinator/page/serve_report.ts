@@ -5,7 +5,7 @@
  */
 import { lstat, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError } from "../../lib/platform/user_error.ts";
 import { type ListenOptions, type PageServer, servePages } from "../../ui/web/http_server.ts";
 import { NOT_FOUND_PAGE } from "../../ui/web/page.ts";
 
@@ -13,7 +13,7 @@ import { NOT_FOUND_PAGE } from "../../ui/web/page.ts";
 export async function serveReport(directory: string, options: ListenOptions): Promise<PageServer> {
   const path = join(directory, "report.html");
   const refuse = (problem: string): never => {
-    throw new UserError(`cannot serve the report: ${path} ${problem}`, 2);
+    throw usageError(`cannot serve the report: ${path} ${problem}`);
   };
   // In someone else's results, a symbolic link could point to any file.
   const stats = await lstat(path).catch(() => refuse("not found"));

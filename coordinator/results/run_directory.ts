@@ -152,7 +152,7 @@ export class RunDirectory {
 /**
  * Checks in advance that the winner will be able to write `path`.
  *
- * @throws UserError if it is not writable.
+ * @throws UserError (exit code 2) if it is not writable.
  */
 export async function checkOutput(path: string): Promise<void> {
   try {

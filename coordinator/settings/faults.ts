@@ -5,7 +5,7 @@
  */
 import type { FaultPlan, Rule } from "../../lib/faults/plan.ts";
 import { networkRules } from "../../lib/faults/network_rules.ts";
-import { refuseInvalid, UserError } from "../../lib/platform/user_error.ts";
+import { refuseInvalid, usageError } from "../../lib/platform/user_error.ts";
 import { parsePlan } from "../../lib/faults/parse_plan.ts";
 import { readText } from "../../lib/platform/read_input.ts";
 import {
@@ -59,10 +59,10 @@ export function rulesOf(
     crashAtMs,
   } = settings;
   if (settings.duplicateCount !== undefined && settings.duplicate === undefined) {
-    throw new UserError(`cannot use ${names.duplicateCount} without ${names.duplicate}`, 2);
+    throw usageError(`cannot use ${names.duplicateCount} without ${names.duplicate}`);
   }
   if (crashAtMs !== undefined && crash === undefined)
-    throw new UserError(`cannot use ${names.crashAtMs} without ${names.crash}`, 2);
+    throw usageError(`cannot use ${names.crashAtMs} without ${names.crash}`);
   // `--duplicate-count` includes the original message, so subtract one to get the number of extra
   // copies.
   const rules = networkRules({ loss, duplicate, delayMs }, duplicateCount - 1);
@@ -97,7 +97,7 @@ export function addPlans(
     const subject = `the fault plan ${path}`;
     const added = readPlan(path, parse);
     if ((added.seed ?? sum.seed) !== (sum.seed ?? added.seed))
-      throw new UserError(`cannot use ${subject}: an earlier plan has another seed`, 2);
+      throw usageError(`cannot use ${subject}: an earlier plan has another seed`);
     const rules = [...sum.rules, ...added.rules];
     // Together, the rules may exceed the limit on their number.
     return refuseInvalid(subject, () => parsePlan({ ...sum, ...added, rules }));
@@ -119,7 +119,7 @@ export function readPlan(path: string, parse: PlanParser = parsePlan): FaultPlan
     content = JSON.parse(replaceControls(text));
   } catch (error) {
     const reason = `invalid JSON: ${(error as SyntaxError).message}`;
-    throw new UserError(`cannot use the fault plan ${path}: ${reason}`, 2);
+    throw usageError(`cannot use the fault plan ${path}: ${reason}`);
   }
   return refuseInvalid(`the fault plan ${path}`, () => parse(content));
 }

@@ -13,7 +13,7 @@ import {
   type RobotLoad,
 } from "../policy/machine_fit.ts";
 import { formatThousands } from "../../lib/format.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError } from "../../lib/platform/user_error.ts";
 import { groupCount, type GroupLayout } from "../../robots/redis/robot_groups.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 
@@ -59,6 +59,6 @@ export function describeLayout(run: GroupLayout & Pick<RunOptions, "hosted">): s
 export function checkMachine(run: RobotLoad, hosted: number): void {
   const rounded = groupCount({ ...run, robots: hosted }) * (run.robotsPerProcess ?? 1);
   const fit = machineFit({ ...run, robots: Math.min(rounded, run.robots) }, thisMachine());
-  if (fit.kind === "out-of-memory") throw new UserError(`cannot start: ${fit.problem}`, 2);
+  if (fit.kind === "out-of-memory") throw usageError(`cannot start: ${fit.problem}`);
   if (fit.kind === "slow") printNotice(`warning: ${fit.problem}`);
 }

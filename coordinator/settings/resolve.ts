@@ -27,7 +27,7 @@ import {
   roundsOption,
   whyStreamIsNeeded,
 } from "../../robots/protocols/choice.ts";
-import { refuseInvalid, UserError } from "../../lib/platform/user_error.ts";
+import { refuseInvalid, usageError } from "../../lib/platform/user_error.ts";
 import {
   hasOverlap,
   namedSources,
@@ -36,10 +36,10 @@ import {
   RobotRanges,
 } from "../../lib/robot_list.ts";
 import {
+  concatWords,
   generateWords,
   SECRET_BYTES_MAX,
-  splitChunks,
-  splitWords,
+  splitSecret,
   WORDS_MAX,
 } from "../../robots/secret/split.ts";
 import { defaultCopies } from "../../robots/secret/distribute.ts";
@@ -125,9 +125,8 @@ export function resolveSettings(
   const stream = streamOf(input);
   const need = whyStreamIsNeeded(gossip.protocol);
   if (!stream && need)
-    throw new UserError(
+    throw usageError(
       `cannot use ${subject} without ${names.publishEveryMs}: ${need}; try npx hearsay ${mode === "real" ? "run" : "sim"} --protocol ${protocol} --publish-every 100ms`,
-      2,
     );
   const { isObserved } = gossip.protocol;
   if (isObserved) gossip.protocol = observedProtocol(input, gossip.protocol, stream);
@@ -170,7 +169,7 @@ function streamOf(input: UserInput): WordStream | undefined {
   } = input.given;
   if (everyMs !== undefined) return { everyMs, warmUpMs, coolDownMs };
   const unused = findGiven(input, "warmUpMs", "coolDownMs");
-  if (unused) throw new UserError(`cannot use ${unused} without ${input.names.publishEveryMs}`, 2);
+  if (unused) throw usageError(`cannot use ${unused} without ${input.names.publishEveryMs}`);
   return undefined;
 }
 
@@ -211,7 +210,7 @@ function checkStream(
 /** Returns a function that throws if there is a `subject`, which cannot be used with `other`. */
 function refusal(other: string): (subject: string | false | undefined, reason: string) => void {
   return (subject, reason) => {
-    if (subject) throw new UserError(`cannot use ${subject} with ${other}: ${reason}`, 2);
+    if (subject) throw usageError(`cannot use ${subject} with ${other}: ${reason}`);
   };
 }
 
@@ -303,23 +302,20 @@ function copiesOf(input: UserInput, robots: number, words: number, plan: FaultPl
   checkAtMost(names.sources, count ?? 0, pool, survivors);
   checkAtMost(names.copies, copies, count ? "sources" : pool, count ?? survivors);
   if (isStream && copies === survivors)
-    throw new UserError(
+    throw usageError(
       `cannot measure a stream in which each of the ${pool} publishes every word: nothing would be delivered; raise ${names.robots}, or lower ${names.copies}`,
-      2,
     );
   // Names still restrict the seed's choice, but a count would have no effect.
   if (copies >= copiesMin || namedSources(sources)) return copies;
-  throw new UserError(
+  throw usageError(
     `cannot give a word to each of ${count} sources with ${pluralize(words, "word")} and ${names.copies} ${copies}: omit ${names.copies}, or raise it to ${copiesMin}`,
-    2,
   );
 }
 
 function checkAtMost(name: string, value: number, limitName: string, limit: number): void {
   if (value <= limit) return;
-  throw new UserError(
+  throw usageError(
     `${name} must not exceed the number of ${limitName}, which is ${limit}, got ${value}`,
-    2,
   );
 }
 
@@ -329,9 +325,8 @@ export function countSources(sources: string, robots: number, names = FLAGS): nu
   if (named === undefined && Number(sources) > 0) return Number(sources);
   if (named?.every(parseRange) && !hasOverlap(named) && !findUnknownRobot(named, robots))
     return new RobotRanges(named).length;
-  throw new UserError(
+  throw usageError(
     `${names.sources} must be a positive count, or distinct robots from r1 to r${robots} such as r1+r5-r7, got ${quote(sources)}`,
-    2,
   );
 }
 
@@ -345,25 +340,16 @@ function secretOf(
     ? { ...given, secret: concatWords(generateWords(words, given.chunkBytes)) }
     : readSecret(given);
   checkSecretSize(secret.length);
-  const wordCount =
-    words ?? (chunkBytes ? splitChunks(secret, chunkBytes) : splitWords(secret)).length;
+  const wordCount = words ?? splitSecret({ secret, chunkBytes }).length;
   if (wordCount <= WORDS_MAX) return { secret, chunkBytes, wordCount };
-  throw new UserError(
+  throw usageError(
     `the secret must have at most ${WORDS_MAX} words, got ${wordCount}; increase ${names.chunkBytes} to split the secret into fewer, larger pieces`,
-    2,
   );
-}
-
-/** Does what `Buffer.concat` does, which a browser lacks. */
-function concatWords(words: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(words.reduce((sum, { length }) => sum + length, 0));
-  words.reduce((offset, word) => (bytes.set(word, offset), offset + word.length), 0);
-  return bytes;
 }
 
 function checkSecretSize(bytes: number): void {
   if (bytes > 0 && bytes <= SECRET_BYTES_MAX) return;
-  throw new UserError(`the secret must be 1 to ${SECRET_BYTES_MAX} bytes, got ${bytes}`, 2);
+  throw usageError(`the secret must be 1 to ${SECRET_BYTES_MAX} bytes, got ${bytes}`);
 }
 
 function protocolOf(

@@ -21,7 +21,7 @@ import type { ObservedRound } from "../../lib/gossip/observation.ts";
 import { replaceControls } from "../../lib/json.ts";
 import { readCodeHash } from "../../lib/platform/code_hash.ts";
 import { lockDirectory } from "../../lib/platform/directory_lock.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError, UserError } from "../../lib/platform/user_error.ts";
 import { VERSION } from "../../lib/platform/version.ts";
 import { writeOutput } from "../../lib/storage/write_output.ts";
 import type { SettingValues } from "../../robots/settings.ts";
@@ -135,10 +135,7 @@ export class RowJournal {
     if (header === undefined || !first?.endsWith("\n")) {
       const existing = [...outputs, path].find((file) => existsSync(file));
       if (existing !== undefined && !again)
-        throw new UserError(
-          `${existing} exists; choose another --out, or replace it with --again`,
-          2,
-        );
+        throw usageError(`${existing} exists; choose another --out, or replace it with --again`);
       writeOutput(path, headerLine(readCodeHash()));
       return;
     }
@@ -276,7 +273,7 @@ function readSpan(path: string, { offset, length }: LineSpan): Buffer {
     const buffer = Buffer.allocUnsafe(length);
     return buffer.subarray(0, readSync(file, buffer, 0, length, offset));
   } catch (error) {
-    throw new UserError(`cannot read ${path}: ${(error as Error).message}`, 2);
+    throw usageError(`cannot read ${path}: ${(error as Error).message}`);
   } finally {
     if (file !== undefined) closeSync(file);
   }

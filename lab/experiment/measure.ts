@@ -4,7 +4,7 @@
  * @module
  */
 import { quote } from "../../lib/format.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError } from "../../lib/platform/user_error.ts";
 import { MEASURE_NAMES, measureNames, measureOf } from "../charts/summary.ts";
 import { wordSubjectOf } from "./combination.ts";
 import type { RowJournal } from "./journal.ts";
@@ -20,20 +20,16 @@ export const STREAM_MEASURE_NAMES = measureNames({ isStream: true });
 /** @throws UserError (exit code 2) if a stream of words does not have this measurement. */
 export function checkStreamMeasure(measure: string): void {
   if (!STREAM_MEASURE_NAMES.includes(measure))
-    throw new UserError(
-      `with --publish-every, ${describeUnknown(measure, STREAM_MEASURE_NAMES)}`,
-      2,
-    );
+    throw usageError(`with --publish-every, ${describeUnknown(measure, STREAM_MEASURE_NAMES)}`);
 }
 
 /** @throws UserError (exit code 2) if runs that spread a secret do not have this measurement. */
 export function checkSecretMeasure(measure: string, coverage: number): void {
   if (!SECRET_MEASURES.includes(measure))
-    throw new UserError(describeUnknown(measure, SECRET_MEASURES), 2);
+    throw usageError(describeUnknown(measure, SECRET_MEASURES));
   if (coverage < 1 && measureOf(measure, {}).kind === "reliability")
-    throw new UserError(
+    throw usageError(
       `cannot use --measure ${measure} with --coverage ${coverage}: runs may end before gossip has reached every robot`,
-      2,
     );
 }
 
@@ -55,15 +51,14 @@ export function firstRunsCheck(
     if (firstRows.includes(undefined)) return;
     isDecided = true;
     const rows = simulated.flatMap((batch) => journal.rowsOf(batch));
-    if (rows.every(({ status }) => status === "failed")) throw new UserError(rows[0]!.notes[0]!, 2);
+    if (rows.every(({ status }) => status === "failed")) throw usageError(rows[0]!.notes[0]!);
     if (measure === undefined) return;
     const observedNames = journal.observedNames(batches);
     const names = measureNames({ ...wordSubjectOf(batches[0]!.combination), observedNames });
     // A run that failed might have returned the name, and its own error matters more.
     if (names.includes(measure) || firstRows.some((row) => row!.status === "failed")) return;
-    throw new UserError(
+    throw usageError(
       `${describeUnknown(measure, names)}. The finished runs are kept. If only some runs have this number, let the observer return it as undefined in the others.`,
-      2,
     );
   };
 }

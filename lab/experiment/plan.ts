@@ -9,7 +9,7 @@ import { resolveSettings } from "../../coordinator/settings/resolve.ts";
 import { formatThousands, parseDuration } from "../../lib/format.ts";
 import { splitParameters, withoutParameters } from "../../lib/gossip/parameters.ts";
 import { TOPOLOGY_NAMES } from "../../lib/gossip/topology.ts";
-import { refuseInvalid, UserError } from "../../lib/platform/user_error.ts";
+import { refuseInvalid, usageError } from "../../lib/platform/user_error.ts";
 import {
   countSeeds,
   type SeedRange,
@@ -157,7 +157,7 @@ function checkList(
   { real, coverage = 1, names = FLAGS }: ExperimentOptions,
 ): List {
   if (!Array.isArray(values) || values.length === 0)
-    throw new UserError(`${key} needs a list with at least one value`, 2);
+    throw usageError(`${key} needs a list with at least one value`);
   for (const value of values) checkSettings({ [key]: value });
   const setting = settingOf(key as SettingName);
   const { name, only } = setting;
@@ -180,7 +180,7 @@ function checkList(
       coverage < 1 &&
       `cannot use ${flag} with ${names.coverage} ${coverage}`,
   ].find(Boolean);
-  if (problem) throw new UserError(problem, 2);
+  if (problem) throw usageError(problem);
   return { ...setting, values };
 }
 
@@ -200,7 +200,7 @@ function checkOptions(
     (real?.realSeeds ?? 0) > count &&
       `--real-seeds must not exceed --seeds, got ${real?.realSeeds} and ${count}`,
   ].find(Boolean);
-  if (problem) throw new UserError(problem, 2);
+  if (problem) throw usageError(problem);
 }
 
 /** @throws UserError (exit code 2) if the runs do not end at a target coverage. */
@@ -210,7 +210,7 @@ function checkCoverageApplies({ simulation }: Combination, names: Spelling): voi
   const conflict = base.stream
     ? `${names.publishEveryMs}: ${names.coolDownMs} sets the end of the run`
     : `the protocol ${base.protocol.name}: its observer decides when a run ends`;
-  throw new UserError(`cannot use ${names.coverage} with ${conflict}`, 2);
+  throw usageError(`cannot use ${names.coverage} with ${conflict}`);
 }
 
 /** Returns the size for generated graphs that are compared with an edge list, if there are any. */
@@ -219,9 +219,8 @@ function sizeOfEdgeLists({ robots, topology: topologies = [] }: SettingLists): n
   if (robots !== undefined || files.length === topologies.length) return undefined;
   const sizes = new Set(files.map((topology) => resolveSettings({ topology }, "simulated").robots));
   if (sizes.size <= 1) return [...sizes][0];
-  throw new UserError(
+  throw usageError(
     `cannot compare a generated topology with edge lists of different sizes: ${[...sizes].join(" and ")} nodes`,
-    2,
   );
 }
 
@@ -246,9 +245,8 @@ function areObserved(
   const observed = runs.find(({ protocol }) => protocol.isObserved)?.protocol;
   const other = runs.find(hasWinner)?.protocol;
   if (observed === undefined || other === undefined) return observed !== undefined;
-  throw new UserError(
+  throw usageError(
     `cannot compare ${observed.name}, which has an observer, with ${other.name}, which has none: their runs end and are measured differently; use two experiments`,
-    2,
   );
 }
 
@@ -259,9 +257,8 @@ function checkSameWords(combinations: readonly Combination[], names: Spelling): 
   const without = runs.find((run) => !hasWords(run))?.protocol;
   if (withWords === undefined || without === undefined) return;
   const remedy = without.sha256 === undefined ? "use two experiments" : `add ${names.words} 1`;
-  throw new UserError(
+  throw usageError(
     `cannot compare ${withWords.name}, whose words are measured, with ${without.name}, whose words are not; ${remedy}`,
-    2,
   );
 }
 
@@ -274,9 +271,8 @@ function simulatedSettings(
   const settings = { ...pickSettings(given, "simulated") };
   const hasFixedLength = isObserved || settings.publishEveryMs !== undefined;
   if (hasFixedLength && settings.deadlineMs !== undefined)
-    throw new UserError(
+    throw usageError(
       `cannot use ${names.deadlineMs} with a stream or an observer: an experiment only measures them, so check convergence with sim`,
-      2,
     );
   // The simulator refuses groups where they have no effect, but real robots may still need them.
   if (real && !hasPeerBlocks(settings)) settings.robotsPerProcess = undefined;

@@ -16,6 +16,7 @@ import type { Population } from "./population.ts";
 import type { TimingWheel } from "./timing_wheel.ts";
 import type { StepDispatcher } from "./step_dispatcher.ts";
 import type { ScenarioFaults } from "../../lib/simulation/scenario_faults.ts";
+import { concatWords } from "../../robots/secret/split.ts";
 
 /** One-way network latency between a robot and the simulated store. */
 const STORE_LATENCY_US = 500;
@@ -225,14 +226,4 @@ export class ResultPublishing {
     attempt.step = "announce";
     this.#next(robot, nowUs);
   }
-}
-
-function concatWords(words: readonly Uint8Array[]): Uint8Array {
-  const bytes = new Uint8Array(words.reduce((sum, { length }) => sum + length, 0));
-  let end = 0;
-  for (const word of words) {
-    bytes.set(word, end);
-    end += word.length;
-  }
-  return bytes;
 }

@@ -6,7 +6,7 @@
 import { dirname, relative, sep } from "node:path";
 import { formatThousands, pluralize } from "../../lib/format.ts";
 import { robotName } from "../../lib/ids.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError, type UserError } from "../../lib/platform/user_error.ts";
 import type { Violation } from "../../lib/simulation/outcome.ts";
 import { replayText } from "../../lib/simulation/replay_file.ts";
 import { scenarioReplayFormat } from "../../lib/simulation/scenario_replay.ts";
@@ -76,7 +76,7 @@ export function violationText({ checker, atMs, robot, what }: Violation): string
 }
 
 export function protocolFailure(problem: string, repeatCommand: string): UserError {
-  return new UserError(`${problem}; repeat with: ${repeatCommand}`, 2);
+  return usageError(`${problem}; repeat with: ${repeatCommand}`);
 }
 
 export function crashFailure(name: string, reason: string, repeatCommand: string): UserError {

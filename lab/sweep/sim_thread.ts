@@ -6,7 +6,7 @@
 import { getCompileCacheDir } from "node:module";
 import { Worker } from "node:worker_threads";
 import type { ObservedRound, PartialRun } from "../../lib/gossip/observation.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError } from "../../lib/platform/user_error.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 import {
   NO_ROUND,
@@ -113,7 +113,7 @@ export class SimThread {
       // Errors lose their class on the way from the worker.
       this.#error ??=
         error?.name === "UserError"
-          ? new UserError(error.message, 2)
+          ? usageError(error.message)
           : new WorkerExitError(String(error).split("\n", 1)[0]);
     });
     this.#worker.on("exit", () => this.#onExit());

@@ -23,13 +23,18 @@ export class UserError extends Error {
   }
 }
 
+/** Returns the error for unusable arguments or input, which has exit code 2. */
+export function usageError(message: string): UserError {
+  return new UserError(message, 2);
+}
+
 /** Runs `read`, and turns an `InvalidValueError` into a usage error about `subject`. */
 export function refuseInvalid<T>(subject: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
     if (!(error instanceof InvalidValueError)) throw error;
-    throw new UserError(`cannot use ${subject}: ${error.message}`, 2);
+    throw usageError(`cannot use ${subject}: ${error.message}`);
   }
 }
 

@@ -11,7 +11,7 @@ import { stripVTControlCharacters } from "node:util";
 import { formatDuration, parseDuration } from "../../lib/format.ts";
 import { findOnPath } from "../../lib/platform/executable.ts";
 import { signalProcess } from "../../lib/platform/signal_process.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError } from "../../lib/platform/user_error.ts";
 
 export interface ToolOptions {
   readonly env: NodeJS.ProcessEnv;
@@ -51,9 +51,8 @@ export function stallTimeoutMs(env: NodeJS.ProcessEnv): number {
   const value = env["HEARSAY_DOWNLOAD_TIMEOUT"];
   const ms = value ? parseDuration(value) : STALL_TIMEOUT_MS;
   if (ms) return Math.min(ms, STALL_TIMEOUT_MS_MAX);
-  throw new UserError(
+  throw usageError(
     `HEARSAY_DOWNLOAD_TIMEOUT must be a duration such as 90s or 10m, got "${value}"`,
-    2,
   );
 }
 

@@ -40,6 +40,21 @@ export function splitWords(secret: Uint8Array): Uint8Array[] {
   return words;
 }
 
+/** Splits a secret into chunks if it has a chunk size, and otherwise into words. */
+export function splitSecret(run: {
+  secret: Uint8Array;
+  chunkBytes?: number | undefined;
+}): Uint8Array[] {
+  return run.chunkBytes ? splitChunks(run.secret, run.chunkBytes) : splitWords(run.secret);
+}
+
+/** Joins words into one array, as `Buffer.concat` does, which a browser lacks. */
+export function concatWords(words: readonly Uint8Array[]): Uint8Array {
+  const bytes = new Uint8Array(words.reduce((sum, { length }) => sum + length, 0));
+  words.reduce((offset, word) => (bytes.set(word, offset), offset + word.length), 0);
+  return bytes;
+}
+
 /** Splits a secret into chunks of `chunkBytes`; the last chunk may be shorter. */
 export function splitChunks(secret: Uint8Array, chunkBytes: number): Uint8Array[] {
   const chunks: Uint8Array[] = [];

@@ -8,7 +8,7 @@ import { readReplay } from "../../cli/shared/read_replay.ts";
 import { SCENARIO_REPLAY } from "../../cli/sim/replay_format.ts";
 import { variableOf } from "../../cli/variables.ts";
 import { conflictingSettings } from "../../coordinator/lifecycle/attach.ts";
-import { createRunConfig, splitSecret } from "../../coordinator/lifecycle/shares.ts";
+import { createRunConfig } from "../../coordinator/lifecycle/shares.ts";
 import { planRun } from "../../coordinator/settings/plan.ts";
 import { resolveSettings } from "../../coordinator/settings/resolve.ts";
 import { planExperiment } from "../../lab/experiment/plan.ts";
@@ -33,6 +33,7 @@ import { enterTempDirectory, fake, sim } from "../cli/sim/fixture.ts";
 import { script } from "../lab/sweep/fake_simulator.ts";
 import { hearsay, onSharedRedis } from "../support/hearsay.ts";
 import { freshRun, openRedis } from "../support/redis.ts";
+import { splitSecret } from "../../robots/secret/split.ts";
 
 type Value = SettingValues[SettingName];
 
