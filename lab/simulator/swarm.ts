@@ -70,7 +70,7 @@ const RULES_MIN = 2;
 const RULES_MAX = 8;
 
 /** Minimum duration of the fault phase, in gossip periods. */
-export const PHASE_PERIODS_MIN = 5;
+const PHASE_PERIODS_MIN = 5;
 /** Maximum duration of a fault phase that is not prolonged, in gossip periods. */
 export const PHASE_PERIODS_MAX = 15;
 

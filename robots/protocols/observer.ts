@@ -4,7 +4,6 @@
  *
  * @module
  */
-import type { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";
 import { capitalize, formatThousands, pluralize, quote } from "../../lib/format.ts";
 import { describeStreamEnd, publishAtMs } from "../../lib/gossip/deliveries.ts";
 import {
@@ -65,7 +64,8 @@ export interface ObserverRunnerOptions {
   readonly module?: ProtocolModule | undefined;
   /** The time by which all planned faults have started, or 0. `done` counts only after it. */
   readonly lastFaultMs: number;
-  readonly crashes: PermanentCrashes;
+  /** The permanent crashes in chronological order, with zero-based robots. */
+  readonly crashes: { readonly schedule: readonly { atMs: number; robots: readonly number[] }[] };
   /** Returns the time at which the oldest message in transit was sent. It is called only on demand. */
   readonly inTransitSinceMs: (timeMs: number) => number;
 }

@@ -702,7 +702,7 @@ describe("the built-in protocols", () => {
   });
 });
 
-function faults(...rules: object[]): SettingValues {
+function withRules(...rules: object[]): SettingValues {
   return { faults: JSON.stringify({ rules }) };
 }
 
@@ -714,7 +714,7 @@ test("an observer learns of a permanent crash in its round, and never takes a re
   );
   const { curve } = run(file, {
     robots: 3,
-    ...faults(
+    ...withRules(
       { kind: "late-start", robots: ["r1"], delayMs: 150 },
       { kind: "crash", robots: ["r2"], everyMs: 50, downMs: 5000 },
       { kind: "crash-stop", robots: ["r3"], afterMs: 300 },
@@ -739,7 +739,7 @@ describe("push-sum", () => {
   test.for<SettingValues>([
     { robots: 2, reorder: 0.5, seed: "44" },
     { robots: 2, latency: "20ms..300ms", seed: "113" },
-    faults(delay),
+    withRules(delay),
   ])("waits for the halves in transit, given %o", ({ seed = "1", ...settings }) => {
     const { base } = planSimulation({ protocol: "push-sum", ...settings }).series;
     const { ending, observation } = simulate({ ...base, seed }).result!;
@@ -751,9 +751,9 @@ describe("push-sum", () => {
     { loss: 0.3, duplicate: 0.2 },
     { crash: 0.3 },
     { robots: 2, killEveryMs: 300 },
-    faults({ kind: "crash", everyMs: 100, untilMs: 200, downMs: 20_000 }),
-    faults({ ...delay, from: ["r1"], delayMs: 200_000 }),
-    { gossipMs: 10, ...faults({ kind: "loss", rate: 1, afterMs: 30, untilMs: 11_000 }) },
+    withRules({ kind: "crash", everyMs: 100, untilMs: 200, downMs: 20_000 }),
+    withRules({ ...delay, from: ["r1"], delayMs: 200_000 }),
+    { gossipMs: 10, ...withRules({ kind: "loss", rate: 1, afterMs: 30, untilMs: 11_000 }) },
   ])("ends on a wrong value once all survivors are up, given %o", (settings) => {
     const { ending, answer, curve, survivors } = run("push-sum:rounds=1500", settings);
     expect([ending.kind, curve.at(-1)!.robotsUp]).toEqual(["measured", survivors]);
