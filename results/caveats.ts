@@ -150,7 +150,7 @@ export const CAVEATS = {
       const joinMs = Number(setup.protocol.parameters["joinMs"]);
       return (
         setup.stream.warmUpMs < joinMs && [
-          `the stream starts before gossipsub has its mesh, because robots subscribe for ${formatDuration(joinMs)}`,
+          `the stream starts before gossipsub has its mesh, because robots subscribe for ${formatDuration(joinMs)} (joinMs)`,
           `lower joinMs, or raise ${option.warmUpMs}`,
         ]
       );
@@ -265,10 +265,11 @@ export const CAVEATS = {
   },
   churn: {
     level: "note",
-    find: ({ result }) =>
+    find: ({ result }, option) =>
       result?.measurements?.residue === 0 &&
       !result.measurements.all && [
         "every robot got the secret, but crashes left too few with it at once",
+        `in an experiment, try a lower ${option.coverage}`,
       ],
   },
   "slow-restart": {
@@ -372,7 +373,7 @@ function findUnfinished(run: RunFacts, option: Spelling): Finding | Absent {
   return (
     heal === false &&
     !hasResult && [
-      `the run did not converge within ${formatDuration(faultsMs)}`,
+      `${result.measurements?.all ? "a fault undid the convergence, and the run did not converge again" : "the run did not converge"} within ${formatDuration(faultsMs)}`,
       `if the faults prevent it, end them ${endFaults}, and otherwise increase ${timeout}`,
     ]
   );

@@ -67,12 +67,8 @@ async function perform(run: RunName, flags: Flags): Promise<void> {
   }
   printText(`${describeStatus(status, process.stdout).join("\n")}\n`);
   if (access?.cliCommand) printText(`\ninspect Redis with: ${access.cliCommand}\n`);
-  const { caveats, observation, startErrors } = status;
-  const rows = caveats
-    ? caveatRows(status as RunVerdict)
-    : [...startErrors, ...warningsOf(status)].map((text) => ["warning", text]);
-  for (const note of caveats ? [] : (observation?.notes ?? [])) rows.push(["note", note]);
-  for (const parts of rows) printNotice(printable(parts.join(": ")));
+  for (const warning of [...status.startErrors, ...warningsOf(status)])
+    printNotice(`warning: ${warning}`);
 }
 
 /**
@@ -109,6 +105,9 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
   const ended = hasEnded(status.state);
   const { config, observation, declaredSizes, answer } = status;
   const unit = hasWords(config) ? pieceName(config) : undefined;
+  const notes = status.caveats
+    ? caveatRows(status as RunVerdict)
+    : (observation?.notes ?? []).map((note) => ["note", note] as const);
   const rows = status.processes.map((robot) =>
     row(robot, ended || robot.state === "crashed", unit !== undefined),
   );
@@ -140,6 +139,7 @@ function describeStatus(status: RunStatus, stream: Output): string[] {
       ...(status.claim === undefined ? [] : [`winner      ${winnerText(status)}`]),
       `faults      ${status.faults.length > 0 ? status.faults.join("; ") : "none"}`,
       `quarantine  ${pluralize(status.quarantined, "message")}`,
+      ...notes.map(([label, text]) => `${label.padEnd(11)} ${text}`),
     ].map(printable),
     "",
     ...(observation?.curve.length ? describeObservation(observation, stream) : []),

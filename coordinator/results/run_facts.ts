@@ -132,7 +132,11 @@ export function storedVerdict(run: RunDescription, tally: RunTally): RunVerdict 
     startup,
     endedAtMs,
   };
-  return run.verdict ?? verdictOf(factsOf({ ...finished, deletedClaims: Infinity }));
+  if (run.verdict) return run.verdict;
+  const facts = factsOf(finished);
+  // The events of a win may be gone, and the outcome shows that its file was written.
+  const errors = run.end!.cause === "won" && run.end!.win ? [] : facts.real.errors;
+  return verdictOf({ ...facts, real: { ...facts.real, errors } });
 }
 
 function resultOf(finished: FinishedRun): RunResult {

@@ -128,7 +128,9 @@ test("an experiment compares networks, marks congestion, and notices an edited m
     ["regions.csv", "Inf", false],
   ]);
   expect(rows[2]!["command"]).toContain("--latency regions.csv --bandwidth 2kbit");
-  expect(summary.warnings).toEqual([expect.stringContaining("In 2 runs, the robots exceeded")]);
+  expect(summary.warnings).toEqual([
+    expect.stringContaining("In 2 of 4 runs, for example: the bandwidth was exceeded"),
+  ]);
   writeFileSync(join(cwd, "regions.csv"), "from,a\na,900\n");
   const edited = await experiment(options, cwd);
   expect(Number(edited.rows[3]!["time_ms"])).toBeGreaterThan(1800);
@@ -175,7 +177,7 @@ test.for<[options: string, code: number, summary: string]>([
   ["--robots 1002 --bandwidth 1Gbit", 0, "dropped 1 message; send fewer messages at once"],
   ["--bandwidth 1Mbit --timeout 10s", 3, "the queues still held 8 messages"],
   // The second block would arrive after the end of virtual time, which is not a die-out.
-  ["--robots 4 --bandwidth 5kbit", 3, "1 run did not finish in time"],
+  ["--robots 4 --bandwidth 5kbit", 3, "the run did not finish in time"],
 ])(
   "sim with declared sizes and %s exits with %d, and says %s",
   async ([options, code, summary]) => {
@@ -248,6 +250,6 @@ test.for(["1", "3"])(
     expect(measurements!.end.bytesPerRobot).toBeCloseTo(5e9 / 6, 2);
     expect(messagesWithDeclaredSize).toBe(5);
     const page = readFileSync(join(cwd, run, "report.html"), "utf8");
-    expect(page).toContain("Sizes were declared by the protocol for all messages");
+    expect(page).toContain("Sizes: declared by the protocol for all messages");
   },
 );

@@ -109,7 +109,7 @@ describe("hearsay run", () => {
     ];
     const done = await hearsay(["run", ...onSharedRedis(run, dir), ...faults, "--json"], { env });
     expect(done.code, done.stderr).toBe(0);
-    expect(done.stderr).toMatch(/this fault never fired: drop .* from r99/);
+    expect(done.stderr).toMatch(/requested fault never fired: drop .* from r99/);
     expect(done.stderr).toContain("the fault plan names r99, but the run starts with r1 to r3");
     const { config } = JSON.parse(await readFile(join(dir, run, "run.json"), "utf8"));
     expect(config).toMatchObject({ ticks: "timer", gossipMs: 20 });

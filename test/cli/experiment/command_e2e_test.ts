@@ -175,7 +175,7 @@ describe("rows", () => {
 
   test("point to --coverage if churn keeps the robots from converging", async () => {
     const { stderr } = await experiment("--robots 50 --kill-every 10ms --timeout 10s --seeds 1");
-    expect(stderr).toMatch(/time limit of 10 s[^]*lower --coverage/);
+    expect(stderr).toMatch(/did not converge within 10 s[^]*lower --coverage/);
   });
 
   test("say that a run timed out, or that a fault never fired", async () => {

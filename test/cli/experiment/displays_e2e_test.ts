@@ -65,11 +65,14 @@ test("every display has the Wilson interval for a boolean, but not for a number 
   ]);
 });
 
-test("a fraction that is 0 or 1 in every run does not claim certainty", async () => {
+test("a fraction that is 0 or 1 in every run is not taken for a boolean", async () => {
   const { summary } = await displays("--protocol flood --robots 2");
-  const { delivered, residue } = summary.combinations[0]!.estimates;
-  expect(delivered!.interval).toEqual([expect.closeTo(0.722, 3), 1]);
-  expect(residue!.interval).toEqual([0, expect.closeTo(0.278, 3)]);
+  const { delivered, residue, reached_all } = summary.combinations[0]!.estimates;
+  expect([delivered!.interval, residue!.interval]).toEqual([
+    [1, 1],
+    [0, 0],
+  ]);
+  expect(reached_all!.interval).toEqual([expect.closeTo(0.722, 3), 1]);
 });
 
 test("no display of a stream averages only the runs that reached a percentile", async () => {

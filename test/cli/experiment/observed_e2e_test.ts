@@ -46,7 +46,7 @@ test("shows negative, tiny and partial numbers of different protocols, and nothi
   );
   expect(table).not.toMatch(/.{81}/);
   expect(rows.at(-1)).toMatchObject({ draw: "", error: expect.stringMatching(/^\d/) });
-  expect(stderr).toContain("In 10 runs: a remark");
+  expect(stderr).toContain("in 10 of 20 runs: a remark");
   const charts = (["measurement", "cost", "curve-residue", "curve-rare"] as const).map((name) =>
     chartSvg(summary, name, parseHTML("<html></html>").document),
   );
@@ -110,8 +110,8 @@ test("reports an error once although it happens in different rounds", async () =
     cwd,
   );
   expect(stderr.match(/a run failed/g)).toHaveLength(1);
-  expect(summary.warnings.slice(1)).toEqual([
-    expect.stringMatching(/^In 10 runs, for example: .* round \d+: .*"planned"$/),
+  expect(summary.warnings.slice(0, -1)).toEqual([
+    expect.stringMatching(/^In 10 of 20 runs, for example: .* round \d+: .*"planned"$/),
   ]);
 });
 
@@ -136,8 +136,10 @@ test("gives one warning for violations in different rounds", async () => {
   );
   const { summary } = await experiment("--protocol mine.mjs:end=violation --jobs 1", cwd);
   expect(summary.warnings).toEqual([
-    expect.stringMatching(/10 violated\. The means include .* violation\. .*two leaders$/),
-    "In 10 runs: a remark",
+    "In 10 of 10 runs: two leaders",
+    "The means leave out 10 runs with a violation",
+    "10 of 10 runs did not end normally: 10 violated.",
+    "In 10 of 10 runs: a remark",
   ]);
   expect(summaryLines(summary, {}).join(" ")).toMatch(
     /counts ticks.*only the observer's invariants/,

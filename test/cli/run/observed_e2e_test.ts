@@ -127,7 +127,7 @@ test("status and inspect show the rounds that Redis still has", async () => {
     ...eventsOf("drift", 1),
   ]);
   const { stdout, stderr } = await command("status", run);
-  expect(stdout).toMatch(/from round 1 .*\ndrift +-1e-9 .*\nmissing reports .*\nnote: try/);
+  expect(stdout).toMatch(/note +try.*\n\n.*from round 1 .*\ndrift +-1e-9 .*\nmissing reports /);
   expect(JSON.parse(await output("status", run, "--json"))).toMatchObject({
     observation: { names: ["drift"], curve: [{ round: 1, missingReports: 1 }, {}, {}] },
   });

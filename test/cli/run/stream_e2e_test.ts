@@ -209,7 +209,9 @@ test.each([
   const stopped = { kind: "stopped", robot: "r1", generation: 1 } as const;
   await appendEvents(store.redis, store.keys, [measured(0, batch), measured(1, 1), stopped], store);
   await store.end({ cause: "measured", reason: "measured" });
-  expect(await output("status", run)).toContain(`delivered   unknown, because ${note}\n`);
+  expect(await output("status", run)).toContain(
+    `Inconclusive: the deliveries are unknown, because ${note}\n`,
+  );
 });
 
 test("shows no figures for a stream that was stopped early", async () => {

@@ -40,7 +40,8 @@ describe("hearsay sim with one seed", () => {
     expect(code).toBe(3);
     expect(stdout).toMatch(/faults {6}drop 50% of messages: fired \d+ times\n/);
     expect(stdout).toMatch(/drop 0% of messages: never fired\n/);
-    expect(stderr).toBe("hearsay: note: this fault never fired: drop 0% of messages\n");
+    expect(stdout).toMatch(/^Inconclusive: a requested fault never fired: drop 0% of messages\n/);
+    expect(stderr).toBe("");
   });
 
   test("--trace prints every step as text or JSON lines without changing the trace hash", async () => {
@@ -77,7 +78,9 @@ describe("hearsay sim --seeds", () => {
     for (const jobs of ["1", "2"]) {
       const { code, stdout, stderr } = await sim([...args, "--jobs", jobs], fake);
       expect(code).toBe(3);
-      expect(stderr).toBe("hearsay: note: this fault never fired: truncate 10% of messages\n");
+      expect(stderr).toMatch(
+        /^hearsay: inconclusive: a requested fault never fired: truncate 10% .*\n$/,
+      );
       results.push(JSON.parse(stdout) as Record<string, unknown>);
     }
     expect(results[0]).toMatchObject({
@@ -116,7 +119,8 @@ describe("hearsay sim --seeds", () => {
     );
     expect(stdout).toMatch(/^.+\nfaults {6}kind +seeds +fired\n/);
     expect(stdout).toMatch(/^ {12}loss +\d+ +\d+\n/m);
-    expect(stderr).toMatch(/^hearsay: note: these faults never fired: [a-z, -]+\n$/);
+    expect(stdout).toMatch(/^note +these faults never fired: [a-z, -]+$/m);
+    expect(stderr).toBe("");
   });
 });
 

@@ -56,7 +56,7 @@ test("reports a die-out as a result, with counts that agree with the trace", asy
     messagesByName: { rumor: rumors, useful: count(/sends r\d+ "useful", indexes 0/g) },
     traffic: rumors / 20,
   });
-  expect(trace).toContain(`gossip died out: ${robotsComplete} of 20 robots have the secret`);
+  expect(trace).toContain(`Gossip died out when ${robotsComplete} of 20 robots had the secret`);
 });
 
 test("tells runs that converged before a crash from those that never did", LONG, async () => {
@@ -215,7 +215,7 @@ describe("a broken promise of convergence", () => {
     );
     const late = await run("--protocol mine.js --no-shrink");
     expect(late.code).toBe(1);
-    expect(late.stdout).toMatch(/still active at the deadline: .*increase --deadline/);
+    expect(late.stdout).toMatch(/still active at the deadline: .*\n.*increase --deadline/);
     expect((await run("--protocol mine.js --swarm --deadline 1m")).code).toBe(0);
   });
 });
@@ -224,7 +224,7 @@ test("is inconclusive if a protocol without a promise never stops", async () => 
   writeProtocol(FLOOD, false);
   const { code, stdout } = await run("--protocol mine.js:repeats=true --robots 3");
   expect(code).toBe(3);
-  expect(stdout).toContain("gossip was still active in 1 run at the time limit of");
+  expect(stdout).toContain("gossip was still active at the time limit of");
 });
 
 describe("a mistake in a protocol", () => {

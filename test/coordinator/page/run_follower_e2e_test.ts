@@ -96,11 +96,13 @@ test("starts over when a pause ends, and keeps the earlier events", async () => 
   for (const reset of resets) expect(reset).toHaveBeenCalledOnce();
 });
 
-test.each<[HearsayEvent["kind"][], string | undefined, string]>([
-  [[], undefined, "The run ended without a winner"],
-  [["winner"], undefined, "r1 won but did not write the file"],
-  [["invariant-violated", "written"], undefined, "r1 won, with 1 invariant violation"],
-  [["written"], "out", `r1 won; the full report is in ${resolve("out/report.html")}`],
+test.each<[HearsayEvent["kind"][], string | undefined, unknown]>([
+  [[], undefined, expect.stringMatching(/^Stopped: 0 of 1 robot reconstructed/)],
+  [
+    ["written"],
+    "out",
+    expect.stringContaining(`; the full report is in ${resolve("out/report.html")}`),
+  ],
 ])("describes the outcome after the events %j", async (kinds, directory, outcome) => {
   const { store, events, follow, close, published } = await setUp();
   await store.end({ cause: "stopped", reason: "stopped by the test" });

@@ -14,7 +14,6 @@ import { promisify } from "node:util";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 
-import type { GossipMeasurements } from "../../../lib/gossip/measurements.ts";
 import { protocolSources } from "../../../lab/playground/page.ts";
 import { PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
 import { openWatched, startChromium, type WatchedPage } from "../../../tools/chromium.ts";
@@ -39,11 +38,9 @@ const FIND_OBSCURED = `[...document.querySelectorAll("#step-title, #step-next, #
   .map((each) => each.outerHTML)`;
 
 interface SimReport {
-  readonly measurements: GossipMeasurements;
-  readonly unconverged: number;
+  readonly answer: string;
   readonly traceHash: string;
   readonly messages: { readonly sent: number };
-  readonly roundsMax: number | null;
   readonly violations: readonly unknown[];
 }
 
@@ -145,11 +142,7 @@ describe("playground", () => {
         expect(await page.textContent("#trace")).toBe(`trace ${report.traceHash}`);
         const [, messages] = /; ([\d,]+) messages/.exec((await page.textContent("#window"))!)!;
         expect(Number(messages!.replace(",", ""))).toBe(report.messages.sent);
-        const { hasTicks, all } = report.measurements;
-        const speed = hasTicks ? `in ${report.roundsMax} rounds` : `after ${all?.timeMs} ms`;
-        expect(await page.textContent("#result")).toContain(
-          report.unconverged > 0 ? "does not converge" : `converges ${speed}`,
-        );
+        expect(await page.textContent("#result")).toBe(`${report.answer}.`);
         expect(report.violations).toEqual([]);
         expect(errors).toEqual([]);
       },
@@ -171,7 +164,7 @@ describe("playground", () => {
     );
     expect(await page.isVisible("#rings")).toBe(false);
     await page.evaluate('location.hash = "protocol=flood&topology=line&cut=0-"');
-    await page.locator("#result", { hasText: "died out: 5 of 10 robots" }).waitFor();
+    await page.locator("#result", { hasText: "died out when 5 of 10 robots" }).waitFor();
     expect(await page.textContent("#about")).toContain("A partition cuts 1 edge,");
     expect(await page.isVisible("#rings")).toBe(true);
     expect(errors).toEqual([]);
@@ -230,7 +223,9 @@ describe("playground", () => {
 
   it("does not deny that a run converged before a fault that never ends", async () => {
     const { page } = await open("robots=5&kill=r2:5000-");
-    expect(await page.textContent("#result")).toMatch(/converges in \d+ rounds, but a later fault/);
+    expect(await page.textContent("#result")).toMatch(
+      /^Inconclusive: a fault undid the convergence/,
+    );
   });
 
   it("clicking a message shows its content", async () => {
@@ -399,9 +394,9 @@ describe("playground", () => {
   it("names no flags in notes, warnings and errors", async () => {
     const { page } = await open("protocol=cyclon");
     for (const [settings, text] of [
-      ["protocol=cyclon", /so nothing is sampled$/m],
+      ["protocol=cyclon", /so nothing is sampled\.$/m],
       ["protocol=rumor&delayMs=100", "in its paper's model."],
-      ["protocol=gossipsub&protocol.joinMs=9000", "; lower joinMs."],
+      ["protocol=gossipsub&protocol.joinMs=9000", "9 s (joinMs)."],
       ["protocol=plumtree&protocol.graftAfterMs=9000&words=3&loss=30&topology=grid", "under way"],
     ] as const) {
       await page.evaluate(`location.hash = "${settings}"`);
@@ -579,7 +574,7 @@ describe("playground editor", () => {
   it("says that the bytes of a draft's stream count declared sizes", async () => {
     const { page } = await open("protocol=flood&isEditing=true&publishEveryMs=200");
     await runDraft(page, SOURCES["flood"]!.replace("words: batch", "words: batch, sizeBytes: 1e6"));
-    await expectText(page, "#curves", "Sizes were declared by the protocol for all messages");
+    await expectText(page, "#curves", "Sizes: declared by the protocol for all messages");
   });
 
   it.for([

@@ -40,7 +40,9 @@ test("an experiment warns once, and marks the rows whose exchanges overlap", asy
     "--protocol rumor,flood --words 1 --latency 5ms,20ms..80ms --seeds 2 --jobs 1",
   );
   expect(summary.warnings.filter((warning) => warning.includes("overlap"))).toEqual([
-    expect.stringMatching(/^In 2 runs: .* about (4[89]|5[0-2])% of the round trips take 100 ms/),
+    expect.stringMatching(
+      /^In 2 of \d runs: .* about (4[89]|5[0-2])% of the round trips take 100 ms/,
+    ),
   ]);
   const marked = rows.filter(({ note }) => note!.includes("overlap"));
   const expected = { protocol: "rumor", latency: "20ms..80ms" };

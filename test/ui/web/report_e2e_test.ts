@@ -103,7 +103,7 @@ it.for([
     const { page, errors } = await open(file);
     await eventually(async () => /2 words(?! at)/.test((await page.textContent("#rings"))!));
     expect(await page.textContent("#rings")).toContain(`${count} survivors know all 2 words`);
-    expect(await page.textContent("#costs")).toMatch(/per survivor:.* to converge/s);
+    expect(await page.textContent('[data-row="per robot"]')).toMatch(/Per robot:.* to converge/s);
     await expectOnFirstScreen(page, "#rings", "#play", "#axis");
     expect(errors).toEqual([]);
   },

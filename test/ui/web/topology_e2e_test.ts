@@ -71,7 +71,7 @@ it("shows a simulated protocol's own names and data as text, and that it died ou
   expect(await page.textContent("#setup")).toBe(
     `Protocol: ${file}:note=<img src=x>. Topology: grid, with 12 edges and 2 to 4 neighbors per robot.`,
   );
-  expect(await page.textContent("#messages-by-name")).toBe("Messages by name: 24 words.");
+  expect(await page.textContent("[data-row=messages]")).toBe("Messages: 24 words.");
   expect(await page.textContent("#window")).toContain("24 messages (24 words)");
   expect(await page.textContent("#list td:last-child")).toBe(
     '{"type":"words","indexes":"0","data":{"words":"0","note":"<img src=x>"}}',
@@ -95,7 +95,7 @@ it("shows the edge list, names and die-out of a real run, live and in its report
     const page = await open(url);
     await page.getByText("The gossip died out: 1 of 3 robots have the secret").waitFor();
     await page.locator("#window", { hasText: "2 messages (2 flood), 2 dropped" }).waitFor();
-    expect(await page.textContent("#figures, #messages-by-name")).toContain("2 flood");
+    expect(await page.textContent("#figures, [data-row=messages]")).toContain("2 flood");
     expect(await page.textContent("#payload-names")).toBe(": flood");
     expect(await page.textContent("#setup")).toBe(
       `Protocol: flood. Topology: ${edges}, with 3 edges and 2 neighbors per robot.`,
@@ -132,7 +132,7 @@ it("gives the facts of a graph that is too large to draw", LONG, async () => {
   expect(await page.textContent("#setup")).toContain(
     "star, with 2,999 edges and 1 to 2,999 neighbors per robot. The graph is not drawn",
   );
-  expect(await page.textContent("#messages-by-name")).toContain("2,999 flood");
+  expect(await page.textContent("[data-row=messages]")).toContain("2,999 flood");
 });
 
 it("reports only counts if a small simulation sends too many messages", LONG, async () => {
