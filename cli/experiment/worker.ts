@@ -63,15 +63,11 @@ async function perform(flags: Flags): Promise<void> {
   const { protocol: protocolPaths = [], jobs: threads = availableParallelism(), hostName } = flags;
   const logger = makeLogger(flags.logLevel, { host: hostName });
   const worker = new QueueWorker({ protocolPaths, threads, hostName, logger });
-  const interruption = new Interruption();
-  try {
-    const redis = await waitForRedis(flags.redis, logger, interruption.signal);
-    if (redis === undefined) return;
-    logger.info({ event: "worker-ready", redis: redis.source, threads });
-    await worker.run(redis.url, interruption.signal);
-  } finally {
-    interruption.dispose();
-  }
+  using interruption = new Interruption();
+  const redis = await waitForRedis(flags.redis, logger, interruption.signal);
+  if (redis === undefined) return;
+  logger.info({ event: "worker-ready", redis: redis.source, threads });
+  await worker.run(redis.url, interruption.signal);
 }
 
 /**

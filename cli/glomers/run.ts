@@ -28,7 +28,7 @@ export async function runGlomers(flags: GlomersFlags): Promise<number> {
     process.stdout.write(rows.map((row) => `${maelstromCommand(row, flags.bin)}\n`).join(""));
     return 0;
   }
-  const interruption = new Interruption();
+  using interruption = new Interruption();
   const progress = createProgressView(process.stderr);
   const { console: originalConsole } = globalThis;
   try {
@@ -53,7 +53,6 @@ export async function runGlomers(flags: GlomersFlags): Promise<number> {
   } finally {
     globalThis.console = originalConsole;
     progress.close();
-    interruption.dispose();
   }
 }
 

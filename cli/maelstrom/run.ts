@@ -60,7 +60,7 @@ export async function performTest(
   args: readonly string[],
   warnings: readonly string[],
 ): Promise<number> {
-  const interruption = new Interruption();
+  using interruption = new Interruption();
   const progress = createProgressView(process.stderr);
   try {
     const verdict = await new TestCommand(flags, args, interruption.signal, progress).perform(
@@ -69,7 +69,6 @@ export async function performTest(
     return interruption.exitCode ?? exitCodeOf(verdict);
   } finally {
     progress.close();
-    interruption.dispose();
   }
 }
 

@@ -180,7 +180,7 @@ async function visit(
     // A failure is reported once, as the command's error.
     logger: { info() {}, warn() {}, error() {} },
   };
-  const interruption = new Interruption();
+  using interruption = new Interruption();
   try {
     await action(options, AbortSignal.any([interruption.signal, timeout]));
   } catch (error) {
@@ -192,8 +192,6 @@ async function visit(
         `cannot ${operation}: ${withFlagNames(error.message)}`,
         isInvalid ? 2 : 1,
       );
-  } finally {
-    interruption.dispose();
   }
 }
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { setTimeout } from "node:timers/promises";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { RunNotFoundError } from "../shared/find_redis.ts";
 import { outlastOutage } from "../../redis/errors.ts";
@@ -23,7 +24,6 @@ export class RetryUntil {
   readonly #stopping = new AbortController();
   #isLong = false;
   #lastReason: string | undefined;
-  #wake = (): void => {};
 
   /**
    * @param waitMs How long to keep retrying.
@@ -50,7 +50,6 @@ export class RetryUntil {
 
   stop(): void {
     this.#stopping.abort();
-    this.#wake();
   }
 
   /** Waits before the next attempt. Returns early if the loop is stopped. */
@@ -58,14 +57,8 @@ export class RetryUntil {
     const isLong = performance.now() >= this.#longAtMs;
     if (reason !== this.#lastReason || isLong !== this.#isLong) this.#onWait(reason, isLong);
     [this.#lastReason, this.#isLong] = [reason, isLong];
-    if (this.isStopped) return;
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, RETRY_DELAY_MS);
-      this.#wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
+    // The wait rejects only if the signal aborts.
+    await setTimeout(RETRY_DELAY_MS, undefined, { signal: this.signal }).catch(() => {});
   }
 
   /**

@@ -58,15 +58,12 @@ export function signalExitCode(signal: NodeJS.Signals): number {
  */
 export class Interruption {
   readonly #abort = new AbortController();
-  readonly #removeHandlers: () => void;
   #received: NodeJS.Signals | undefined;
-
-  constructor() {
-    this.#removeHandlers = onSignals((signal) => {
-      this.#received = signal;
-      this.#abort.abort();
-    });
-  }
+  /** Removes the signal handlers. */
+  readonly [Symbol.dispose] = onSignals((signal) => {
+    this.#received = signal;
+    this.#abort.abort();
+  });
 
   get signal(): AbortSignal {
     return this.#abort.signal;
@@ -75,10 +72,6 @@ export class Interruption {
   /** Exit code for the received signal, or `undefined` if no signal was received. */
   get exitCode(): number | undefined {
     return this.#received === undefined ? undefined : signalExitCode(this.#received);
-  }
-
-  dispose(): void {
-    this.#removeHandlers();
   }
 }
 

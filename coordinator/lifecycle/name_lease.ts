@@ -62,7 +62,7 @@ export class NameLease {
       await outlastOutage(() => lease.#handlePreviousRun(options), options);
       return lease;
     } catch (error) {
-      await lease.release();
+      await lease[Symbol.asyncDispose]();
       throw error;
     }
   }
@@ -72,7 +72,8 @@ export class NameLease {
     return this.#unfinished;
   }
 
-  async release(): Promise<void> {
+  /** Releases the lease. */
+  async [Symbol.asyncDispose](): Promise<void> {
     clearInterval(this.#renewal);
     // If Redis is unavailable, the lease will expire on its own.
     await this.#leases.release(COORDINATOR, this.#holder).catch(ignoreOutage);
