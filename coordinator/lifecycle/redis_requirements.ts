@@ -94,13 +94,12 @@ const BULLMQ_COMMANDS = `GET *, INCR *, EXISTS *, HEXISTS * 1, HMSET * 1 1, LLEN
 export async function checkRequirements(
   url: string,
   { run, connections = 1, bytes = 0 }: RedisRequirements,
-  env: NodeJS.ProcessEnv = process.env,
 ): Promise<void> {
   const refuse = (reason: string, ErrorClass = RedisRejectedError): never => {
     throw new ErrorClass(`cannot use Redis at ${redactRedisUrl(url)}: ${reason}`);
   };
   const check = (): Promise<void> =>
-    new Prober(url, CHECK_TIMEOUT_MS, env).visitPrimaries(async (redis, info) => {
+    new Prober(url, CHECK_TIMEOUT_MS, process.env).visitPrimaries(async (redis, info) => {
       if (info.replicaOf !== undefined) {
         refuse(
           `the server is a read-only replica; use its primary, ${info.replicaOf}`,

@@ -11,7 +11,6 @@ import { FaultNemesis, type FaultNemesisOptions } from "./planned_faults.ts";
 import type { Host } from "../host/host.ts";
 import { DisruptionBudget, startRandomKills } from "./random_kills.ts";
 import { type ControlCommand, sendControl } from "../host/control.ts";
-import type { RobotId } from "../../lib/ids.ts";
 import { groupOf } from "../../robots/redis/robot_groups.ts";
 
 export interface NemesesOptions extends Omit<FaultNemesisOptions, "executeLocally"> {
@@ -20,8 +19,6 @@ export interface NemesesOptions extends Omit<FaultNemesisOptions, "executeLocall
   readonly killEveryMs: number | undefined;
   /** Names of the run's initial robot processes that have a survivor. */
   readonly slots: readonly string[];
-  /** Lists the processes of `host` that have crashed for good. @default none */
-  readonly crashedHere?: () => readonly RobotId[];
 }
 
 export class Nemeses {

@@ -85,7 +85,6 @@ export async function openRunPage({
         },
       },
       feed,
-      shows: { roundS: 1, gossip: {} },
       ...(control && { execute }),
       hasSessionControls: onSessionCommand !== undefined,
       canWin: description.config.quietMs < description.config.timeoutMs,

@@ -114,8 +114,7 @@ function recordRun(
   protocolModule: ProtocolModule | undefined,
   hiddenKinds: readonly SimulationStep["kind"][],
 ): SimulatedRun {
-  const blocks: RunBlock[] = [];
-  const recording = new RunRecording(scenario, (block) => blocks.push(block));
+  const recording = new RunRecording(scenario);
   const recorder: Recorder = (step) => {
     if (!hiddenKinds.includes(step.kind)) recording.step(step);
     if (recording.isTruncated) throw new Error(TOO_LARGE);
@@ -136,7 +135,7 @@ function recordRun(
       label,
       [verdict.caveats[i]!.fact],
     ]);
-    return { metadata, blocks, outcome, knownWords, verdict, rows, caveats };
+    return { metadata, blocks: recording.blocks, outcome, knownWords, verdict, rows, caveats };
   } catch (error) {
     // The engine may have wrapped the recorder's error as a failure of the protocol.
     throw recording.isTruncated ? new InvalidValueError(TOO_LARGE) : error;

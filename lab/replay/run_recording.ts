@@ -31,11 +31,12 @@ export const RECORDED_EVENTS_MAX = 750_000;
 const DATA_CHARACTERS_MAX = 50_000_000;
 
 export class RunRecording {
+  /** The completed blocks of events. {@linkcode end} adds the last one. */
+  readonly blocks: RunBlock[] = [];
   /** What each robot has learned, and from which message. */
   readonly learnings: Learning[] = [];
   readonly #scenario: RobotScenario;
   readonly #crashes: PermanentCrashes;
-  readonly #emit: (block: RunBlock) => void;
   readonly #writer = new BlockWriter();
   readonly #appearances = new AppearanceHistory();
   readonly #conditions: Condition[];
@@ -47,15 +48,9 @@ export class RunRecording {
   #events = 0;
   #dataCharacters = 0;
 
-  /**
-   * Creates an empty recording.
-   *
-   * @param emit Called with each completed block of events. {@linkcode end} flushes the last block.
-   */
-  constructor(scenario: RobotScenario, emit: (block: RunBlock) => void) {
+  constructor(scenario: RobotScenario) {
     this.#scenario = scenario;
     this.#crashes = new PermanentCrashes(scenario.plan, scenario);
-    this.#emit = emit;
     this.#conditions = Array.from({ length: scenario.robots }, () => "down");
     this.#known = Array.from({ length: scenario.robots }, () => []);
   }
@@ -134,7 +129,7 @@ export class RunRecording {
         break;
       default:
     }
-    if (this.#writer.isFull) this.#emit(this.#writer.take());
+    if (this.#writer.isFull) this.blocks.push(this.#writer.take());
   };
 
   /** Records a robot's appearance. Pass it as the option of the same name. */
@@ -142,7 +137,7 @@ export class RunRecording {
 
   end(): void {
     const { messages, robots } = this.#writer.take();
-    this.#emit({ messages, robots: { ...robots, ...this.#appearances.take() } });
+    this.blocks.push({ messages, robots: { ...robots, ...this.#appearances.take() } });
   }
 
   #change(atUs: number, robot: number, condition: Condition): void {

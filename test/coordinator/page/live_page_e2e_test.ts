@@ -24,7 +24,7 @@ it("shows the waiting, live, stale and disconnected states", async () => {
     startedAtMs,
     metadata: emptyMetadata,
   });
-  const server = await serveRun({ live, feed, shows: {}, port: 0, host: "127.0.0.1" });
+  const server = await serveRun({ live, feed, port: 0, host: "127.0.0.1" });
   const browser = await startChromium();
   try {
     const { page, errors } = await openWatched(browser);
@@ -73,7 +73,7 @@ it(
         startedAtMs,
         metadata: emptyMetadata,
       });
-      const server = await serveRun({ live, feed, shows: {}, port, host: "127.0.0.1" });
+      const server = await serveRun({ live, feed, port, host: "127.0.0.1" });
       return { live, server };
     };
     const first = await start(0);
@@ -136,7 +136,7 @@ it("disconnects while the tab is hidden, and shows an error if the server reject
     metadata: emptyMetadata,
   });
   const serve = (port: number): Promise<PageServer> =>
-    serveRun({ live, feed, shows: {}, port, host: "0.0.0.0" });
+    serveRun({ live, feed, port, host: "0.0.0.0" });
   const server = await serve(0);
   const browser = await startChromium();
   try {
@@ -178,7 +178,7 @@ it("sends one command for a double click and times out an unanswered command", a
     commands.push(command);
     return commands.length === 1 ? Promise.resolve() : new Promise(() => {});
   };
-  const server = await serveRun({ live, feed, shows: {}, port: 0, host: "127.0.0.1", execute });
+  const server = await serveRun({ live, feed, port: 0, host: "127.0.0.1", execute });
   const browser = await startChromium();
   try {
     const { page } = await openWatched(browser);

@@ -288,8 +288,8 @@ describe("RunTally, event by event", () => {
   test.for<[string, HearsayEvent[], Partial<RobotTally>]>([
     [
       "a report",
-      [event("merged", { lamport: 4, atMs: 5, knownWords: {} }), event("died", { atMs: 6 })],
-      { lamport: 4, reportedAtMs: 5, knownWords: {} },
+      [event("merged", { atMs: 5, knownWords: {} }), event("died", { atMs: 6 })],
+      { reportedAtMs: 5, knownWords: {} },
     ],
     ["a stop", [event("stopped")], { stopped: true }],
     ["the stop of a member", [event("stopped", { ...member, generation: 0 })], { stopped: false }],

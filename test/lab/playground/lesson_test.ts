@@ -23,9 +23,10 @@ interface Played extends SimulationOutcome {
 function play(settings: Settings, variant = 0): Played {
   const { scenario } = planOf(variantsOf(settings)[variant]!);
   const robots = new Robots(scenario.robots, scenario.words);
-  const recording = new RunRecording(scenario, (block) => robots.add(block.robots));
+  const recording = new RunRecording(scenario);
   const outcome = simulate(scenario, { recorder: recording.step });
   recording.end();
+  for (const block of recording.blocks) robots.add(block.robots);
   expect(outcome.violations).toEqual([]);
   return {
     ...outcome,

@@ -34,7 +34,7 @@ it("records the same message and outage counts as the simulator under mixed faul
     steps.set(name, count(name) + 1);
   };
   let run: RunData | undefined;
-  const recording = new RunRecording(scenario, (block) => run!.add(block));
+  const recording = new RunRecording(scenario);
   run = new RunData(buildRunMetadata(scenario, 2000));
   const { result, virtualMs } = simulate(scenario, {
     recorder: (step) => {
@@ -43,6 +43,7 @@ it("records the same message and outage counts as the simulator under mixed faul
     },
   });
   recording.end();
+  for (const block of recording.blocks) run.add(block);
   run.messages.end(virtualMs / 1000);
   const byOutcome = Map.groupBy(run.messages.deliveries.list(), ({ outcome }) => outcome);
   const countOf = (kind: Parameters<typeof byOutcome.get>[0]): number =>

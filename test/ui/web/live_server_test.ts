@@ -31,7 +31,7 @@ async function serve(
   host = "127.0.0.1",
   execute?: (command: unknown) => Promise<void>,
 ): Promise<string> {
-  const server = await serveRun({ feed, live, shows: {}, port: 0, host, execute });
+  const server = await serveRun({ feed, live, port: 0, host, execute });
   servers.push(server);
   return server.url;
 }
