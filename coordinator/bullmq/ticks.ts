@@ -58,8 +58,8 @@ export interface TicksOptions {
   readonly onTick: (dueAtMs: number) => void;
   /** Called with a sentence for the user when the queue is paused or the local timer takes over. */
   readonly onWarning: (warning: string) => void;
-  /** Called about once per second while the queue is paused. */
-  readonly onPaused?: () => void;
+  /** Called when another client has deleted the scheduler, and repeatedly while it pauses the queue. */
+  readonly onDisturbed?: (cause: "ticks-paused" | "ticks-deleted") => void;
   /** Called with an error that replacing the clients cannot repair, such as a TypeError. */
   readonly onError: (error: Error) => void;
   readonly logger: Logger;
@@ -191,6 +191,8 @@ export class Ticks {
     // Check again, because on a busy machine the job may have been waiting in the socket all along.
     const overdueMs = this.#overdueMs();
     const isStuck = overdueMs >= STUCK_THRESHOLD_MS;
+    if (state === "unscheduled" && this.#lastDueAtMs !== undefined && !this.#hasSeenOutage)
+      this.#options.onDisturbed?.("ticks-deleted");
     if (overdueMs >= 0 && state === "paused") this.#onPaused();
     else if (isStuck || (overdueMs >= 0 && state !== "scheduled")) {
       // Robots cannot gossip while Redis is unreachable, and the queue might be paused.
@@ -224,7 +226,7 @@ export class Ticks {
   #onPaused(): void {
     const { queue, onWarning } = this.#options;
     this.#resetWatchdog();
-    this.#options.onPaused?.();
+    this.#options.onDisturbed?.("ticks-paused");
     if (!this.#isPaused)
       onWarning(`the tick queue ${queue} is paused; resume it to continue gossip`);
     this.#isPaused = true;

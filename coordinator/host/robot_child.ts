@@ -7,6 +7,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import type { EventOf } from "../../lib/events.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
+import { countSuspensions } from "../../lib/platform/signal_process.ts";
 import { activityOf, FreezeDetector } from "./freeze_detector.ts";
 import { pauseUntilClosed } from "./pause.ts";
 import {
@@ -70,11 +71,11 @@ export class RobotChild {
   readonly #process: ChildProcess;
   readonly #options: RobotChildOptions;
   readonly #freeze: FreezeDetector;
+  readonly #suspensions: () => number;
   #hasJoined = false;
   #wasFrozen = false;
   #wasSpinning = false;
   #wasInjected = false;
-  #suspendedMs = 0;
   #startErrors = 0;
   #error: string | undefined;
   #stderr = "";
@@ -98,6 +99,7 @@ export class RobotChild {
       stdio: ["ignore", options.logFd, "pipe", "ipc"],
     });
     this.pid = this.#process.pid ?? 0;
+    this.#suspensions = countSuspensions(this.pid);
     if (source) this.#send({ command: "protocol", source });
     this.#process.on("message", (message: ChildMessage) => this.#onMessage(message));
     this.#process.stderr?.setEncoding("utf8").on("data", (text: string) => {
@@ -203,10 +205,8 @@ export class RobotChild {
 
   #killIfFrozen(): void {
     if (this.#pause !== undefined) this.#freeze.reset();
-    const activity = activityOf(this.pid);
-    const isSuspended = !this.#pause && "state" in activity && activity.state === "T";
-    this.#suspendedMs = isSuspended ? this.#suspendedMs + HEARTBEAT_MS : 0;
-    if (isSuspended) this.#options.onSuspended(this.#suspendedMs);
+    const suspendedMs = this.#suspensions() * HEARTBEAT_MS;
+    if (suspendedMs > 0 && this.#pause === undefined) this.#options.onSuspended(suspendedMs);
     const isFrozen = this.#freeze.check();
     const runsUserCode = this.#hasJoined && this.#options.protocolSource !== undefined;
     this.#wasSpinning ||= runsUserCode && this.#freeze.isSpinning;

@@ -25,7 +25,7 @@ export interface HostTicksOptions {
   readonly logger: Logger;
   readonly robots: () => readonly RobotChild[];
   readonly onWarning: (warning: string) => void;
-  readonly onPaused: () => void;
+  readonly onDisturbed: (cause: "ticks-paused" | "ticks-deleted") => void;
   readonly onError: (error: unknown) => void;
 }
 

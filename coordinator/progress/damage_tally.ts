@@ -36,6 +36,7 @@ const DAMAGE: Partial<Record<EventCause, [Damage["kind"], Wording]>> = {
   moved: ["death", ({ who, was }) => `${who} ${was} moved to balance the hosts`],
   replaced: ["death", ({ who, was }) => `${who} ${was} replaced by a new process`],
   "ticks-paused": ["stall", ({ who }) => `the tick queue of ${who} was paused`],
+  "ticks-deleted": ["interference", ({ who }) => `the tick queue of ${who} was deleted`],
   "inbox-overwritten": ["interference", ({ who }) => `the inbox of ${who} was overwritten`],
   "inbox-deleted": ["interference", ({ who }) => `the inbox of ${who} was deleted`],
   "inbox-garbage": ["interference", ({ who }) => `the inbox of ${who} had foreign entries`],

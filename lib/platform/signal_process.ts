@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { readFileSync } from "node:fs";
 
 /** Returns whether this system can pause a process. Windows has no SIGSTOP. */
 export function canPauseProcesses(): boolean {
@@ -22,4 +23,17 @@ export function signalProcess(pid: number, signal: NodeJS.Signals): void {
     const { code } = error as NodeJS.ErrnoException;
     if (code !== "ESRCH" && code !== "EPERM") throw error;
   }
+}
+
+/** Returns a function that counts its consecutive calls in which SIGSTOP held a process. Only Linux tells. */
+export function countSuspensions(pid: number): () => number {
+  let count = 0;
+  return () => {
+    try {
+      const isSuspended = /^State:\s+T/m.test(readFileSync(`/proc/${pid}/status`, "utf8"));
+      return (count = isSuspended ? count + 1 : 0);
+    } catch {
+      return 0;
+    }
+  };
 }
