@@ -527,7 +527,7 @@ describe("playground editor", () => {
       ["sum += data[0]", 'robot.send(99, "half")'],
       // A worker has these two globals, but Node.js does not.
       ["weight += data[1]", 'if (name === "half") weight++'],
-      ["weight /= 2", "weight /= origin"],
+      ["weight /= parts", "weight /= origin"],
       ["started.add(id)", "started.push(id)"],
     ] as const) {
       await runDraft(page, PUSH_SUM.replace(original, wrong));
