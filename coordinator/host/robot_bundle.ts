@@ -10,7 +10,7 @@ import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 /** Source directories. A change in any of them invalidates the bundle. */
-const DIRECTORIES = ["robots", "lib", "proto/gen"];
+const DIRECTORIES = ["robots", "redis", "lib", "proto/gen"];
 
 /** File used to detect dependency changes. npm rewrites it on every install. */
 const INSTALL_LOCKFILE = "node_modules/.package-lock.json";

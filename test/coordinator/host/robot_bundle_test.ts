@@ -15,7 +15,7 @@ let root: string;
 
 beforeEach(async () => {
   root = await mkdtemp(join(tmpdir(), "hearsay-bundle-"));
-  for (const directory of ["robots", "lib", "proto/gen"]) {
+  for (const directory of ["robots", "redis", "lib", "proto/gen"]) {
     await mkdir(join(root, directory), { recursive: true });
   }
   await source("robots/word.ts", `export const word: string = "first";`);
@@ -115,7 +115,7 @@ describe("RobotBundle build failures", () => {
 describe("robotProgram", () => {
   test("bundles the real robot sources and uses the bundle once it exists", async () => {
     // Use a separate root to avoid sharing `.cache` with other tests.
-    for (const directory of ["robots", "lib", "proto/gen"]) {
+    for (const directory of ["robots", "redis", "lib", "proto/gen"]) {
       await rm(join(root, directory), { recursive: true });
       await symlink(join(ROOT, directory), join(root, directory), "junction");
     }
