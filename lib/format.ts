@@ -10,6 +10,9 @@ const QUOTE_CHARACTERS_MAX = 100;
 
 const NAMES_MAX = 8;
 
+/** Number of hexadecimal digits of a hash in messages. */
+const HASH_DIGITS = 12;
+
 const UNIT_MS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
 
 export const DAY_MS: number = 24 * UNIT_MS.h;
@@ -101,6 +104,11 @@ export function parseDuration(text: string, defaultUnit?: "ms" | "s"): number | 
 export function formatList(names: readonly (string | number)[], max: number = NAMES_MAX): string {
   const head = names.slice(0, max).join(", ");
   return names.length > max ? `${head} and ${formatThousands(names.length - max)} more` : head;
+}
+
+/** Identifies some code by its name and the start of its hash: `mine.ts (sha256 0123456789ab)`. */
+export function withHash(name: string, sha256: string): string {
+  return `${name} (sha256 ${sha256.slice(0, HASH_DIGITS)})`;
 }
 
 /** Formats a value as JSON and truncates it to the given length. */

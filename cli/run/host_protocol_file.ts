@@ -10,9 +10,7 @@ import { PROTOCOL_NAMES, type ProtocolChoice } from "../../robots/protocols/choi
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
 import { printable } from "../../ui/terminal/printable.ts";
-
-/** Number of hexadecimal digits of a digest in messages. */
-const DIGEST_DIGITS = 12;
+import { withHash } from "../../lib/format.ts";
 
 export class HostProtocolFile {
   /** The path in `--protocol`, or `undefined` if that names no file. */
@@ -55,11 +53,7 @@ export class HostProtocolFile {
       : "";
     const subject = `${source.name}${source.imports?.length ? " with its imports" : ""}`;
     throw usageError(
-      `${subject} (sha256 ${abbreviate(source.sha256)}) differs from the run's protocol file ${name} (sha256 ${abbreviate(protocol.sha256)})${remedy}`,
+      `${withHash(subject, source.sha256)} differs from the run's protocol file ${printable(withHash(protocol.name, protocol.sha256))}${remedy}`,
     );
   }
-}
-
-function abbreviate(digest: string): string {
-  return printable(digest.slice(0, DIGEST_DIGITS));
 }

@@ -8,15 +8,13 @@
 import { readCodeHash } from "../../lib/platform/code_hash.ts";
 import { VERSION } from "../../lib/platform/version.ts";
 import { printable } from "../../ui/terminal/printable.ts";
+import { withHash } from "../../lib/format.ts";
 
 /** The code that a process runs. Version 0.1.0 has no hash, and its hosts report neither field. */
 export interface Release {
   readonly version?: string | undefined;
   readonly codeHash?: string | undefined;
 }
-
-/** Number of hexadecimal digits of a hash in messages. */
-const HASH_DIGITS = 12;
 
 const REMEDY = "use the same release or commit on every machine";
 
@@ -45,6 +43,6 @@ export function explainOtherHost(
 
 function describe({ version, codeHash }: Release): string {
   if (version === undefined) return "hearsay 0.1.0 (it reports no version)";
-  const hash = codeHash === undefined ? "" : ` (sha256 ${codeHash.slice(0, HASH_DIGITS)})`;
-  return printable(`hearsay ${version}${hash}`);
+  const name = `hearsay ${version}`;
+  return printable(codeHash === undefined ? name : withHash(name, codeHash));
 }

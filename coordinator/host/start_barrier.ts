@@ -85,10 +85,8 @@ export class StartBarrier {
 
   #isLoading(processes: readonly LocalProcess[]): boolean {
     const nowMs = monotonicNowMs();
-    for (const { robot, generation } of processes) {
-      if (!this.#firstProcesses.has(robot))
-        this.#firstProcesses.set(robot, { generation, untilMs: nowMs + LOADING_MS_MAX });
-    }
+    for (const { robot, generation } of processes)
+      this.#firstProcesses.getOrInsert(robot, { generation, untilMs: nowMs + LOADING_MS_MAX });
     return processes.some(({ robot, generation, hasJoined }) => {
       const first = this.#firstProcesses.get(robot)!;
       return !hasJoined && generation === first.generation && nowMs < first.untilMs;

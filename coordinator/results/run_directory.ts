@@ -216,10 +216,7 @@ export async function newestRun(dir: string): Promise<RecordedRun | undefined> {
   );
   return runs
     .filter((run) => run !== undefined)
-    .reduce<RecordedRun | undefined>(
-      (newest, run) => (newest === undefined || run.startedAt > newest.startedAt ? run : newest),
-      undefined,
-    );
+    .sort((a, b) => b.startedAt.localeCompare(a.startedAt))[0];
 }
 
 /**
@@ -257,13 +254,8 @@ const REASONS: Record<string, string> = {
   ENOSPC: "the disk is full",
 };
 
-function bytesAsBase64(_: string, value: unknown): unknown {
-  if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
-  // `JSON.stringify` calls `toJSON` before this replacer, so a Buffer arrives as a plain object
-  // with `type` and `data` fields.
-  const buffer = value as { type?: unknown; data?: unknown } | null;
-  if (buffer?.type === "Buffer" && Array.isArray(buffer.data)) {
-    return Buffer.from(buffer.data as number[]).toString("base64");
-  }
-  return value;
+function bytesAsBase64(this: Record<string, unknown>, key: string, value: unknown): unknown {
+  // For a Buffer, `value` is already the result of its `toJSON`.
+  const original = this[key];
+  return original instanceof Uint8Array ? original.toBase64() : value;
 }

@@ -16,9 +16,7 @@ import { bytesNeeded } from "../simulator/limits.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
 import { checkScenario } from "../sweep/plan.ts";
 import { ANNOUNCE_INTERVAL_MS, decodeSettings, type ExperimentAnnouncement } from "./store.ts";
-
-/** Number of hexadecimal digits of a hash in messages. */
-const HASH_DIGITS = 12;
+import { withHash } from "../../lib/format.ts";
 
 /** Allows for rounding: nine shares of 1/9 add up to slightly more than 1. */
 const SHARE_TOLERANCE = 1e-9;
@@ -49,8 +47,8 @@ export function readMatchingSources(
   { codeHash, protocolPaths }: WorkerResources,
 ): ProtocolSource[] {
   if (experiment.codeHash !== codeHash) {
-    const own = withHash({ name: VERSION, sha256: codeHash });
-    const other = withHash({ name: experiment.version, sha256: experiment.codeHash });
+    const own = withHash(VERSION, codeHash);
+    const other = withHash(experiment.version, experiment.codeHash);
     throw new Error(
       `the worker has hearsay ${own}, but the experiment has ${other}; use the same release or commit for both`,
     );
@@ -70,11 +68,12 @@ export function readMatchingSources(
   );
   if (missing === undefined) return sources;
   if (readError !== undefined) throw readError;
+  const own = sources.map(({ name, sha256 }) => withHash(name, sha256));
   const remedy = process.env["HEARSAY_COMPOSE_PROJECT"]
     ? "mount that file with HEARSAY_PROTOCOL_FILE or HEARSAY_PROTOCOL_DIR, and start the workers with --force-recreate"
     : "copy that file and its imports to the worker, and name it in --protocol";
   throw new Error(
-    `the experiment uses the protocol file ${withHash(missing)}, but the worker has ${sources.map(withHash).join(", ") || "none"}; ${remedy}`,
+    `the experiment uses the protocol file ${withHash(missing.name, missing.sha256)}, but the worker has ${own.join(", ") || "none"}; ${remedy}`,
   );
 }
 
@@ -158,8 +157,4 @@ function sourceOf(
   const loaded = protocolForRun(loadProtocol(name, parameters, source), scenario);
   if (isDeepStrictEqual(loaded, scenario.protocol)) return source;
   throw new Error(`the settings in Redis do not match the protocol ${name}`);
-}
-
-function withHash({ name, sha256 }: Pick<ProtocolSource, "name" | "sha256">): string {
-  return `${name} (sha256 ${sha256.slice(0, HASH_DIGITS)})`;
 }

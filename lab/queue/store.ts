@@ -268,11 +268,8 @@ function rowKey(experimentId: string, jobId: string): string {
 function encodeSettings({ coverage, simulations }: QueuedSettings): string {
   const distinctValues: unknown[] = [];
   const indexes = new Map<string, number>();
-  const indexOf = (value: unknown): number => {
-    const json = JSON.stringify(value);
-    if (!indexes.has(json)) indexes.set(json, distinctValues.push(value) - 1);
-    return indexes.get(json)!;
-  };
+  const indexOf = (value: unknown): number =>
+    indexes.getOrInsertComputed(JSON.stringify(value), () => distinctValues.push(value) - 1);
   const combinations = Array.from(simulations, ({ series, settings }) => {
     const { timeoutMs, deadlineMs, faultMs } = settings;
     const fields = Object.entries(series.base).filter(([, value]) => value !== undefined);

@@ -97,8 +97,7 @@ async function watchedTrial(
 function moduleOf(source: ProtocolSource | undefined): ProtocolModule | undefined {
   if (source === undefined) return undefined;
   const key = `${source.sha256} ${source.name}`;
-  if (!modules.has(key)) modules.set(key, compileProtocol(source));
-  return modules.get(key);
+  return modules.getOrInsertComputed(key, () => compileProtocol(source));
 }
 
 async function runSeeds(series: Series, first: number, count: number): Promise<TaskResult> {

@@ -361,9 +361,7 @@ export class EventRecording {
       if (this.isTruncated) return;
       this.#sent.add(id);
     } else if (!this.#sent.has(id)) {
-      const waiting = this.#early.get(id);
-      if (waiting === undefined) this.#early.set(id, [record]);
-      else waiting.push(record);
+      this.#early.getOrInsert(id, []).push(record);
       return;
     }
     this.#write(record, record.atMs);
