@@ -12,7 +12,7 @@ import { KEY_TTL_MS } from "../../redis/client.ts";
 import { RENEW_MS } from "../../coordinator/host/leases.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { commandOnRun, type RunFlags, waitingFor, unknownRun, withStore } from "./open_run.ts";
+import { commandOnRun, type JsonRunFlags, waitingFor, unknownRun, withStore } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { endRun } from "../../coordinator/host/erase_secret.ts";
 import {
@@ -23,9 +23,8 @@ import {
 } from "../../coordinator/host/wait_for_leases.ts";
 import { formatThousands } from "../../lib/format.ts";
 
-interface Flags extends RunFlags {
+interface Flags extends JsonRunFlags {
   readonly force?: boolean;
-  readonly json?: boolean;
 }
 
 export function cleanCommand(): Command {

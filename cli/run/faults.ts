@@ -12,7 +12,7 @@ import { refuseInvalid, usageError, type UserError } from "../../lib/platform/us
 import { changeFaults, withoutPartitions } from "../../coordinator/nemesis/change_faults.ts";
 import { type MessageFaultSettings, readPlan, rulesOf } from "../../coordinator/settings/faults.ts";
 import { faultOptions } from "../shared/setting_options.ts";
-import { commandOnRun, type RunFlags, withRun } from "./open_run.ts";
+import { commandOnRun, type JsonRunFlags, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { printText } from "../../ui/terminal/wrap.ts";
 import { printable, printableJson } from "../../ui/terminal/printable.ts";
@@ -21,10 +21,9 @@ const ACTIONS = ["show", "set", "clear", "partition", "heal"] as const;
 
 type Action = (typeof ACTIONS)[number];
 
-interface Flags extends RunFlags, MessageFaultSettings {
+interface Flags extends JsonRunFlags, MessageFaultSettings {
   readonly add?: boolean;
   readonly oneWay?: boolean;
-  readonly json?: boolean;
 }
 
 /** Function that computes the new fault plan from the current one. */

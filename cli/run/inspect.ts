@@ -20,7 +20,7 @@ import {
 } from "./inspect_records.ts";
 import { describeRecord } from "./inspect_text.ts";
 import { checkRobotOrGroup } from "../../coordinator/nemesis/change_faults.ts";
-import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";
+import { commandOnRun, type OpenRun, type JsonRunFlags, withRun } from "./open_run.ts";
 import { exitOnClosedPipe } from "../shared/signals.ts";
 import { compareIds, newestEntries, newestId } from "../../robots/redis/scan_stream.ts";
 import type { StreamEntry } from "../../robots/transport/stream_entry.ts";
@@ -37,12 +37,11 @@ const COUNT_MAX = 100_000;
 /** Interval at which `--follow` looks for the inboxes of new robots. */
 const DISCOVERY_INTERVAL_MS = 250;
 
-interface Flags extends RunFlags {
+interface Flags extends JsonRunFlags {
   readonly stream: (typeof STREAMS)[number];
   readonly robot?: RobotId;
   readonly count: number;
   readonly follow?: boolean;
-  readonly json?: boolean;
 }
 
 interface Source {

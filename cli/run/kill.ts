@@ -14,7 +14,7 @@ import type { RunStore } from "../../robots/redis/run_store.ts";
 import { hasEnded, type RosterEntry } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { checkRobotOrGroup } from "../../coordinator/nemesis/change_faults.ts";
-import { commandOnRun, type OpenRun, type RunFlags, waitingFor, withRun } from "./open_run.ts";
+import { commandOnRun, type OpenRun, type JsonRunFlags, waitingFor, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { robotId } from "../shared/values.ts";
 import { groupOf, groupSize } from "../../robots/redis/robot_groups.ts";
@@ -30,10 +30,6 @@ const KILL_TIMEOUT_MS_PER_ROBOT = 0.5;
 
 /** How long to wait for the restart: the longest backoff, and time for any host to take the job. */
 const RESTART_TIMEOUT_MS = BACKOFF_MS_MAX + 2 * KILL_TIMEOUT_MS;
-
-interface Flags extends RunFlags {
-  readonly json?: boolean;
-}
 
 interface RobotSnapshot {
   readonly entry: RosterEntry | undefined;
@@ -66,7 +62,7 @@ that process.`,
     .action(perform);
 }
 
-async function perform(run: RunName, robot: RobotId, flags: Flags): Promise<void> {
+async function perform(run: RunName, robot: RobotId, flags: JsonRunFlags): Promise<void> {
   const { before, after } = await withRun(run, flags, (open) => kill(open, robot));
   if (flags.json) {
     const result = { run, robot, before: before.entry ?? null, after: after.entry ?? null };

@@ -21,6 +21,11 @@ export interface RunFlags {
   readonly dir: string;
 }
 
+/** The flags of a command that can print its result as JSON. */
+export interface JsonRunFlags extends RunFlags {
+  readonly json?: boolean;
+}
+
 export interface OpenRun {
   readonly store: RunStore;
   readonly description: RunDescription;

@@ -27,7 +27,7 @@ import { printable, printableJson } from "../../ui/terminal/printable.ts";
 import { type RobotStatus, type RunStatus, takeSnapshot } from "./status_snapshot.ts";
 import { type Cell, type Column, styled, table } from "../../ui/terminal/table.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
-import { commandOnRun, type RunFlags, withRun } from "./open_run.ts";
+import { commandOnRun, type JsonRunFlags, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { renderLine, type TextStyle } from "../../ui/terminal/line.ts";
 import { glyphsOf, hasColor, type Output } from "../../ui/terminal/terminal.ts";
@@ -37,10 +37,6 @@ import { formatTopology } from "../../lib/gossip/topology.ts";
 import { describeRound } from "../../coordinator/terminal/footer.ts";
 import { observationLines } from "../../results/observation_lines.ts";
 import type { RunObservation } from "../../lib/gossip/observation.ts";
-
-interface Flags extends RunFlags {
-  readonly json?: boolean;
-}
 
 export function statusCommand(): Command {
   return commandOnRun("status", "Show a run's state, robots and faults.")
@@ -56,7 +52,7 @@ Examples:
     .action(perform);
 }
 
-async function perform(run: RunName, flags: Flags): Promise<void> {
+async function perform(run: RunName, flags: JsonRunFlags): Promise<void> {
   const { status, access } = await withRun(run, flags, async (open) => ({
     status: await takeSnapshot(open),
     access: open.redis.access,

@@ -12,7 +12,7 @@ import { expireRunKeys } from "../../robots/redis/run_keyspace.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
 import { hasEnded, type RunState } from "../../robots/redis/run_config.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { commandOnRun, type RunFlags, waitingFor, withRun } from "./open_run.ts";
+import { commandOnRun, type JsonRunFlags, waitingFor, withRun } from "./open_run.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import {
   describeHolders,
@@ -22,10 +22,6 @@ import {
 } from "../../coordinator/host/wait_for_leases.ts";
 import { formatDuration, formatThousands } from "../../lib/format.ts";
 import { printableJson } from "../../ui/terminal/printable.ts";
-
-interface Flags extends RunFlags {
-  readonly json?: boolean;
-}
 
 interface Stopped {
   /** The run's final state if it ended before this command was issued, or `undefined` otherwise. */
@@ -51,7 +47,7 @@ A hidden secret is erased from Redis. The run's other data expires after
     .action(perform);
 }
 
-async function perform(run: RunName, flags: Flags): Promise<void> {
+async function perform(run: RunName, flags: JsonRunFlags): Promise<void> {
   const startedMs = performance.now();
   const { before, robots, left } = await withRun(run, flags, ({ store }) => stop(store));
   const tookMs = Math.round(performance.now() - startedMs);

@@ -91,11 +91,11 @@ async function checkRobots(
   store: RunStore,
   robots: readonly string[],
   action: string,
-): Promise<RobotId[]> {
+): Promise<void> {
   const members = sortRobots(await store.roster.slots());
   const known = new RobotRanges(members);
   const unknown = robots.map((name) => known.findMissing(name)).find(Boolean);
-  if (unknown === undefined) return robots as RobotId[];
+  if (unknown === undefined) return;
   const names = formatList(members, NAMES_MAX) || "none";
   throw usageError(`${action}: run ${store.run} has no robot ${unknown} (robots: ${names})`);
 }
