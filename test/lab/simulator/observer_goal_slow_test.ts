@@ -739,7 +739,7 @@ describe("push-sum", () => {
   test.for<SettingValues>([
     { robots: 2, reorder: 0.5, seed: "44" },
     { robots: 2, latency: "20ms..300ms", seed: "113" },
-    withRules(delay),
+    withRules({ ...delay, from: ["r1"] }),
   ])("waits for the halves in transit, given %o", ({ seed = "1", ...settings }) => {
     const { base } = planSimulation({ protocol: "push-sum", ...settings }).series;
     const { ending, observation } = simulate({ ...base, seed }).result!;
