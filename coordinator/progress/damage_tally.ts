@@ -52,8 +52,10 @@ export class DamageTally {
 
   /** The damage between time zero and the end, with causes ahead of their consequences. */
   get entries(): Damage[] {
-    const rank = ({ cause }: Incident): number => Object.keys(DAMAGE).indexOf(cause);
-    const incidents = [...this.#incidents.values()].sort((a, b) => rank(a) - rank(b));
+    const causes = Object.keys(DAMAGE);
+    const incidents = [...this.#incidents.values()].sort(
+      (a, b) => causes.indexOf(a.cause) - causes.indexOf(b.cause),
+    );
     return incidents.flatMap((incident) => {
       const { cause, reason, names, fromMs, untilMs, longestMs, count } = incident;
       if (untilMs < this.#fromMs || fromMs > this.#untilMs || names.size === 0) return [];
