@@ -25,6 +25,9 @@ import { makeRun } from "../cli/fixture.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 import { finishedFacts, RUN_CONFIG, withResult } from "../support/run_config.ts";
 import { byTier } from "../support/runs.ts";
+import { pathToFileURL } from "node:url";
+import { openWatched, startChromium } from "../../tools/chromium.ts";
+import { buildPlayground } from "../../tools/docs/playground.ts";
 
 type Status = RunVerdict["status"];
 
@@ -410,6 +413,47 @@ describe("a simulated run", () => {
         ...(await statusOutputs(run)),
       });
     });
+});
+
+describe("the playground", () => {
+  /** The settings that give a caveat there. An example's protocol file goes into the editor. */
+  const LINKS: Partial<Record<keyof typeof CAVEATS, string>> = {
+    error: "",
+    violation: "",
+    "broken-promise": "",
+    unfinished: "",
+    "never-fired": "loss=50",
+    "promise-unchecked": "publishEveryMs=100&loss=50",
+    "short-warm-up": "protocol=gossipsub&protocol.joinMs=9000",
+    overlap: "protocol=rumor&delayMs=100",
+    "unmeasured-words": "",
+    "observer-note": "",
+    "cut-off": "protocol=plumtree&protocol.graftAfterMs=9000&words=3&loss=30&topology=grid",
+    "no-word-sent": "publishEveryMs=100",
+    "undelivered-words": "protocol=flood&publishEveryMs=100&loss=100",
+  };
+
+  test("shows each caveat that its settings can cause", async () => {
+    const file = join(tempDirectory(), "playground.html");
+    writeFileSync(file, await buildPlayground());
+    await using browser = await startChromium();
+    const { page, errors } = await openWatched(browser);
+    for (const { code, text, protocol } of ROWS.filter((row) => row.code in LINKS)) {
+      const editor = protocol ? "robots=3&protocol=flood&isEditing=true&" : "";
+      await page.goto(`${pathToFileURL(file).href}#${editor}${LINKS[code as keyof typeof LINKS]}`);
+      if (protocol) {
+        await page.press(".cm-content", "ControlOrMeta+a");
+        await page.keyboard.insertText(`export default { ${protocol} };`);
+        await page.keyboard.press("ControlOrMeta+Enter");
+      }
+      await page
+        .locator("#result, #notice, #problem, #curves")
+        .filter({ hasText: text })
+        .first()
+        .waitFor();
+    }
+    expect(errors).toEqual([]);
+  });
 });
 
 describe("a real run", () => {
