@@ -91,10 +91,9 @@ export const CAVEATS = {
     find: (run) => {
       const { result, real, purpose } = run;
       if (purpose !== "secret" && real?.end.cause === "error") return describeEarlyEnd(run);
-      const part =
-        result?.deliveries === null
-          ? "deliveries"
-          : result?.measurements === null && "measurements";
+      const { deliveries, measurements, observation } = result ?? {};
+      const parts = { deliveries, measurements, costs: observation?.totals };
+      const [part] = Object.entries(parts).find(([, value]) => value === null) ?? [];
       const reason =
         real?.result.deliveriesNote ?? "events were dropped before they could be counted";
       const hasEnded = result?.ending.kind === "won" || result?.ending.kind === "measured";

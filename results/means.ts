@@ -52,8 +52,13 @@ export class ResultMeans {
   add({ measurements, deliveries, observation, diedOut, hasStopped }: GossipResult): this {
     const parts = {
       ...measurements,
-      ...{ run: { hasStopped }, measurements, deliveries, diedOut, observation },
-      ...{ ages: deliveries?.coverageMs, values: observation?.values },
+      run: { hasStopped },
+      measurements,
+      deliveries,
+      diedOut,
+      observation,
+      ages: deliveries?.coverageMs,
+      values: observation?.values,
       totals: (deliveries ?? observation)?.totals,
     };
     for (const [name, part] of Object.entries(parts))

@@ -170,7 +170,7 @@ export function closingLines(outcome: RunOutcome, env: NodeJS.ProcessEnv): Termi
 function faultPhrases(outcome: RunOutcome): string[] {
   const { processFaults = [], demonstrationFaults } = outcome;
   const { result, sentToCrashed } = outcome.facts.real;
-  const { sent: _, delivered: __, ...counts } = result.messages;
+  const { sent: _, delivered: __, unreachable: ___, ...counts } = result.messages;
   // A full upload queue is not a fault, and has a warning of its own.
   const lost = counts.lost - sentToCrashed - (result.uploads?.dropped ?? 0);
   const phrases = Object.entries({ ...counts, lost })

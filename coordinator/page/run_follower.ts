@@ -162,7 +162,7 @@ export class RunFollower {
     // The coordinator stores its verdict once it has read the robots' final events.
     for (let isLast = false; !isLast;) {
       isLast = description.isReported || signal.aborted || performance.now() >= endMs;
-      while ((await this.#read()) > 0 && (isLast || performance.now() < endMs));
+      while ((await this.#read()) > 0);
       const latest = await this.#describe();
       if (latest?.end) description = latest;
     }

@@ -304,6 +304,27 @@ async function statusOutputs(run: string) {
   return { status: stdout + stderr, "status --json": json };
 }
 
+const check = (settings: LabSettings): Promise<object> =>
+  checkProtocol({
+    ...(!String(settings.protocol).endsWith(".mjs") && { words: 1 }),
+    ...settings,
+    protocol: settings.protocol ?? "anti-entropy",
+    seeds: 1,
+    swarm: false,
+    shrink: false,
+  }).catch((error: { verdict: object }) => error.verdict);
+
+const isInGate = ({ code }: Row): boolean => code === "never-fired" || code === "broken-promise";
+
+function factsOf({ code, real, result }: Row, purpose: RealRunFacts["purpose"]): RealRunFacts {
+  const protocol = { ...RUN_CONFIG.protocol, promisesConvergence: code !== "partial-totals" };
+  const facts = withResult(finishedFacts({ protocol }), {
+    ending: { kind: "won", winner: "r1" },
+    ...result,
+  });
+  return { ...facts, purpose, real: { ...facts.real, ...real } };
+}
+
 test("docs/verdicts.md lists every code", () => {
   const page = read(import.meta.dirname, "../../docs/verdicts.md");
   expect(ROWS.filter(({ code }) => !page.includes(`\`${code}\``))).toEqual([]);
@@ -340,16 +361,6 @@ describe("a simulated run", () => {
       if (row.code !== "promise-unchecked") expectIn(row, { checkProtocol: await check(all) });
     },
   );
-
-  const check = (settings: LabSettings): Promise<object> =>
-    checkProtocol({
-      ...(!String(settings.protocol).endsWith(".mjs") && { words: 1 }),
-      ...settings,
-      protocol: settings.protocol ?? "anti-entropy",
-      seeds: 1,
-      swarm: false,
-      shrink: false,
-    }).catch((error: { verdict: object }) => error.verdict);
 
   test.for(having("test"))("shows $code in checkProtocol", async (row) => {
     expectIn(row, { checkProtocol: await check(settingsOf(row).all) });
@@ -390,7 +401,6 @@ describe("a simulated run", () => {
   });
 
   const real = having("also real");
-  const isInGate = ({ code }: Row): boolean => code === "never-fired" || code === "broken-promise";
   for (const [rows, tier] of byTier(
     real.filter(isInGate),
     real.filter((row) => !isInGate(row)),
@@ -428,9 +438,10 @@ describe("the playground", () => {
     overlap: "protocol=rumor&delayMs=100",
     "unmeasured-words": "",
     "observer-note": "",
-    "cut-off": "protocol=plumtree&protocol.graftAfterMs=9000&words=3&loss=30&topology=grid",
+    "cut-off": "protocol=gossipsub&protocol.joinMs=9000",
     "no-word-sent": "publishEveryMs=100",
-    "undelivered-words": "protocol=flood&publishEveryMs=100&loss=100",
+    "undelivered-words":
+      "protocol=plumtree&protocol.graftAfterMs=9000&words=3&loss=30&topology=grid",
   };
 
   test("shows each caveat that its settings can cause", async () => {
@@ -457,14 +468,6 @@ describe("the playground", () => {
 });
 
 describe("a real run", () => {
-  function factsOf({ code, real, result }: Row, purpose: RealRunFacts["purpose"]): RealRunFacts {
-    const protocol = { ...RUN_CONFIG.protocol, promisesConvergence: code !== "partial-totals" };
-    const facts = withResult(finishedFacts({ protocol }), {
-      ending: { kind: "won", winner: "r1" },
-      ...result,
-    });
-    return { ...facts, purpose, real: { ...facts.real, ...real } };
-  }
   const rows = ROWS.filter(({ real, result }) => real ?? result);
 
   test.for(rows)("shows $code in the terminal, the pages, status and a row", async (row) => {

@@ -397,7 +397,7 @@ describe("playground", () => {
       ["protocol=cyclon", /so nothing is sampled\.$/m],
       ["protocol=rumor&delayMs=100", "in its paper's model."],
       ["protocol=gossipsub&protocol.joinMs=9000", "9 s (joinMs)."],
-      ["protocol=plumtree&protocol.graftAfterMs=9000&words=3&loss=30&topology=grid", "under way"],
+      ["protocol=plumtree&protocol.graftAfterMs=9000&words=3&loss=30&topology=grid", "no delivery"],
     ] as const) {
       await page.evaluate(`location.hash = "${settings}"`);
       await eventually(async () => (await page.innerText("main")).split(text).length > 1);
