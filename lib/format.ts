@@ -19,6 +19,12 @@ export const DAY_MS: number = 24 * UNIT_MS.h;
 
 const DURATION = /^((?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?)(ms|s|m|h)?$/;
 
+/** Formats a number with thousands separators and exactly `decimals` decimals: `1,234.50`. */
+export function formatFixed(value: number, decimals: number): string {
+  const digits = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
+  return value.toLocaleString("en-US", digits);
+}
+
 /** Formats a number with thousands separators: `1,234,567`. */
 export function formatThousands(count: number, decimalsMax?: number): string {
   // The first use of Intl loads its locale data, which would stall every robot in its first rounds.

@@ -7,6 +7,7 @@ import type { RunVerdict } from "../../lib/gossip/result.ts";
 import { COST_NAMES, type CostName, COSTS } from "../../lib/gossip/measurements.ts";
 import { formatObserved } from "../../lib/gossip/observation.ts";
 import type { RunMode } from "../../robots/settings.ts";
+import { formatFixed } from "../../lib/format.ts";
 
 /**
  * The measurements of a run that spreads a secret, by their column in the CSV file. Their kinds are:
@@ -430,10 +431,7 @@ export function formatValue(value: number): string {
   let decimals = value === 0 ? 0 : Math.max(0, 2 - Math.floor(Math.log10(value)));
   // Rounding a fraction up to 1 would hide that some robots were missed.
   if (value < 1 - ROUNDING_ERROR) while (Number(value.toFixed(decimals)) === 1) decimals += 1;
-  return value.toLocaleString("en-US", {
-    minimumFractionDigits: decimals,
-    maximumFractionDigits: decimals,
-  });
+  return formatFixed(value, decimals);
 }
 
 /** Shortens file paths to as few final segments as keep the levels distinct. */
@@ -467,10 +465,7 @@ function formatToPlace(value: number, place: number): string {
   const exponent = units === 0 ? place + 1 : exponentOf(rounded.toExponential());
   if (exponent < PLAIN_EXPONENTS.min || exponent > PLAIN_EXPONENTS.max)
     return units === 0 ? "0" : rounded.toExponential(exponent - place).replace("+", "");
-  return rounded.toLocaleString("en-US", {
-    minimumFractionDigits: Math.max(0, -place),
-    maximumFractionDigits: Math.max(0, -place),
-  });
+  return formatFixed(rounded, Math.max(0, -place));
 }
 
 function exponentOf(exponential: string): number {

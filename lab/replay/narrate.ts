@@ -7,7 +7,7 @@ import { pluralize, quote, ranges } from "../../lib/format.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import type { MessageStep, SimulationStep } from "../simulator/step.ts";
-import { formatObserved } from "../../lib/gossip/observation.ts";
+import { listObserved } from "../../lib/gossip/observation.ts";
 import { robotName } from "../../lib/ids.ts";
 
 /** Messages are truncated to this length. */
@@ -77,12 +77,8 @@ function describeStep(step: SimulationStep, plan: FaultPlan): string {
       return `${robotName(step.robot)} resumes`;
     case "healed":
       return "all faults end";
-    case "observed": {
-      const values = Object.entries(step.values).map(
-        ([name, value]) => `${name} ${formatObserved(value)}`,
-      );
-      return `round ${step.round} is observed: ${values.join(", ") || "no values"}`;
-    }
+    case "observed":
+      return `round ${step.round} is observed: ${listObserved(step.values)}`;
     case "violated":
       return `VIOLATION${step.robot < 0 ? "" : ` at ${robotName(step.robot)}`}: ${step.checker}: ${step.what}`;
     default:

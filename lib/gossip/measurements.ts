@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { formatDuration, formatThousands, percent } from "../format.ts";
+import { formatDuration, formatFixed, formatThousands, percent } from "../format.ts";
 import type { Upload, UploadCounts } from "./network.ts";
 
 /** The percentage of the robots that must have the secret at each milestone. */
@@ -277,7 +277,7 @@ export function uploadCountsOf(samples: readonly TimelineSample[]): UploadCounts
 
 /** Formats rounds with their fraction: `2.60`. */
 export function formatRounds(rounds: number): string {
-  return fixed(rounds, 2);
+  return formatFixed(rounds, 2);
 }
 
 /** Returns the table that reports show. The first row has the titles. */
@@ -462,16 +462,9 @@ function formatCosts(reading: Reading): string {
 }
 
 function formatCost(reading: Reading, name: CostName): string {
-  return fixed(reading[name], COSTS[name].decimals);
+  return formatFixed(reading[name], COSTS[name].decimals);
 }
 
 function ratio(amount: number, count: number): number {
   return count === 0 ? 0 : Math.round((1000 * amount) / count) / 1000;
-}
-
-function fixed(value: number, decimals: number): string {
-  return value.toLocaleString("en-US", {
-    minimumFractionDigits: decimals,
-    maximumFractionDigits: decimals,
-  });
 }

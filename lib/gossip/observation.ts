@@ -61,6 +61,12 @@ export function formatObserved(value: number | undefined): string {
   return Math.abs(rounded) < 1000 ? String(rounded) : formatThousands(Math.round(value));
 }
 
+/** Lists the values of one round: `error 0.031, spread 0.05`. */
+export function listObserved(values: ObservedRound["values"]): string {
+  const list = Object.entries(values).map(([name, value]) => `${name} ${formatObserved(value)}`);
+  return list.join(", ") || "no values";
+}
+
 /** Formats a curve as CSV, with all digits. A missing value is an empty cell. */
 export function curveCsv({ names, curve }: Pick<RunObservation, "names" | "curve">): string {
   const rows = curve.map(({ round, timeMs, robotsUp, missingReports, values }) => [

@@ -5,7 +5,7 @@
  */
 import type { HearsayEvent } from "../events.ts";
 import { formatThousands, pluralize } from "../format.ts";
-import { formatObserved, type ObservedRound, type RunObservation } from "./observation.ts";
+import { listObserved, type ObservedRound, type RunObservation } from "./observation.ts";
 
 /** A row of a curve, with the names, the answer and the notes as of that round. */
 export interface ObservedUpdate extends Pick<
@@ -32,7 +32,6 @@ export function observedUpdateOf({ kind, observation }: HearsayEvent): ObservedU
 
 /** Describes a row in one line: `round 12: error 0.031, spread 0.05 (2 reports missing)`. */
 export function describeObservedRound({ round, values, missingReports }: ObservedRound): string {
-  const list = Object.entries(values).map(([name, value]) => `${name} ${formatObserved(value)}`);
   const mark = missingReports > 0 ? ` (${pluralize(missingReports, "report")} missing)` : "";
-  return `round ${formatThousands(round)}: ${list.join(", ") || "no values"}${mark}`;
+  return `round ${formatThousands(round)}: ${listObserved(values)}${mark}`;
 }
