@@ -341,10 +341,10 @@ function findUnfinished(run: RunFacts, option: Spelling): Finding | Absent {
     return [ending.reason, stream ? `raise ${option.coolDownMs}` : `allow more, as in ${more}`];
   }
   if (!simulated) return real?.end.cause !== "error" && describeEarlyEnd(run);
-  if (!hasWinner(setup)) return undefined;
+  if (!simulated.isStillActive) return undefined;
   const timeout = option.timeoutMs;
   const endFaults = `with ${option.faultMs}`;
-  if (simulated.isStillActive && describeCongestion(uploads)) {
+  if (describeCongestion(uploads)) {
     // Declared sizes have already extended a default time limit as far as virtual time allows.
     const isExtended = result.messagesWithDeclaredSize && !setup.hasFixedLimit;
     return [
@@ -352,7 +352,7 @@ function findUnfinished(run: RunFacts, option: Spelling): Finding | Absent {
       `send less, or increase ${option.mbitPerSec}${isExtended ? "" : ` or ${timeout}`}`,
     ];
   }
-  if (simulated.isStillActive && (!isAntiEntropy(protocol) || heal !== false)) {
+  if (!isAntiEntropy(protocol) || heal !== false) {
     const active = "gossip was still active";
     const idle = "check that the robots become idle";
     if (heal === false)
@@ -367,15 +367,11 @@ function findUnfinished(run: RunFacts, option: Spelling): Finding | Absent {
         ]
       : [`${active} at the time limit`, `${idle}, or increase ${option.deadlineMs}`];
   }
-  // An experiment stops a run at its target coverage, before every robot has the secret.
-  const hasResult = simulated.rounds !== undefined || result.diedOut || ending.kind === "stopped";
-  return (
-    heal === false &&
-    !hasResult && [
-      `${result.measurements?.all ? "a fault undid the convergence, and the run did not converge again" : "the run did not converge"} within ${formatDuration(faultsMs)}`,
-      `if the faults prevent it, end them ${endFaults}, and otherwise increase ${timeout}`,
-    ]
-  );
+  const undone = result.measurements?.all ? "a fault undid the convergence, and " : "";
+  return [
+    `${undone}the run did not converge${undone && " again"} within ${formatDuration(faultsMs)}`,
+    `if the faults prevent it, end them ${endFaults}, and otherwise increase ${timeout}`,
+  ];
 }
 
 /** Says which words a protocol that promises convergence has not delivered, if any. */

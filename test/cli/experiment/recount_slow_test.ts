@@ -23,7 +23,7 @@ const PROTOCOLS = [...SPREADING_PROTOCOL_NAMES, "forward.mjs"];
 const UNMEASURED = new Set([
   ..."robots protocol topology words copies loss kill_every_ms crash crash_at_ms".split(" "),
   ..."publish_every_ms warm_up_ms cool_down_ms chunk_bytes latency bandwidth".split(" "),
-  ..."target_coverage mode seed cut_off overload note directory command".split(" "),
+  ..."target_coverage mode seed run_verdict cut_off overload note directory command".split(" "),
 ]);
 
 test.each([

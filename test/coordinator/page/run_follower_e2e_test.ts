@@ -111,15 +111,28 @@ test.each<[HearsayEvent["kind"][], string | undefined, unknown]>([
   expect(published("over")).toEqual([outcome]);
 });
 
-test.each([
-  [[STARTED], 100],
-  [[STARTED, { ...STARTED, kind: "stopped" as const }], 1],
-])("waits at most 10 s for the last report of each robot: %j", async (reports, idleReads) => {
-  const { store, events, follow, wait, read } = await setUp();
-  await store.end({ cause: "stopped", reason: "stopped by the test" });
-  events.push(...reports);
+test("waits for the coordinator's verdict, and shows its caveats", async () => {
+  const { store, follow, wait, published } = await setUp();
+  await store.end({ cause: "measured", reason: "measured" });
   const follower = await follow();
-  await wait(idleReads + 2);
-  expect(read).toHaveBeenCalledTimes(reports.length + idleReads);
+  await wait(50);
+  expect(published("over")).toEqual([]);
+  const caveats = [{ code: "death", fact: "r1 died", advice: null }];
+  const verdict = JSON.stringify({ status: "inconclusive", answer: "Inconclusive", caveats });
+  await store.redis.hset(store.keys.run, { reported: 1, verdict });
+  await wait(3);
+  expect(published("over")).toEqual(["Inconclusive"]);
+  expect(published("warnings").at(-1)).toEqual(["Inconclusive: r1 died"]);
+  await follower.close();
+});
+
+test("gives a verdict of its own if no coordinator has stored one within 10 s", async () => {
+  const { store, follow, wait, published } = await setUp();
+  await store.end({ cause: "stopped", reason: "stopped by the test" });
+  const follower = await follow();
+  await wait(99);
+  expect(published("over")).toEqual([]);
+  await wait(4);
+  expect(published("over")).toEqual([expect.stringMatching(/^Stopped: /)]);
   await follower.close();
 });

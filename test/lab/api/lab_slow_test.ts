@@ -50,6 +50,7 @@ function cellsOf({
   values,
   uploads,
   notes,
+  verdict,
   costPeriod,
   valuesCutOff,
   ...rest
@@ -59,6 +60,7 @@ function cellsOf({
       ...settings,
       ...values,
       ...rest,
+      run_verdict: verdict.status,
       cost_period: costPeriod,
       cut_off: valuesCutOff?.join(" "),
       note: notes.join("; "),
@@ -139,10 +141,10 @@ describe("checkProtocol", () => {
     const { stdout } = await hearsayInProcess(
       "sim --swarm --seeds 3..8 --jobs 1 --json".split(" "),
     );
-    const { traceHash, faultsFired } = JSON.parse(stdout) as Record<string, unknown>;
+    const { traceHash, faultsFired, status, answer, caveats } = JSON.parse(stdout) as Record<string, unknown>;
     expect(
       await checkProtocol({ protocol: "anti-entropy", swarm: true, seed: 3, seeds: 6 }),
-    ).toEqual({ runs: 6, traceHash, faultsFired, runsDiedOut: 0 });
+    ).toEqual({ runs: 6, traceHash, faultsFired, runsDiedOut: 0, status, answer, caveats });
   });
 
   test("runs 100 seeds with random faults by default", async () => {

@@ -268,11 +268,11 @@ describe("an observer of words that exist at time zero", () => {
   test("does not pass as convergent while faults last", async () => {
     const protocol = pushing("robot.known.slice(0, 1)");
     await expect(checkProtocol({ protocol, loss: 0.2, seeds: 2, jobs: 1 })).rejects.toThrow(
-      "inconclusive: a robot lacked words in 2 runs",
+      "inconclusive: in 2 of 2 runs: 10 of 10 robots lacked words",
     );
     const options = `--protocol ${protocol} --words 4 --loss 0.2 --jobs 1`;
     const { stdout } = await hearsayInProcess(["sim", ...options.split(" ")]);
-    expect(stdout).toContain("convergence is not checked while the faults last");
+    expect(stdout).toContain("convergence cannot be checked while the faults last");
   });
 
   test("is marked in an experiment if it breaks its promise, and has no deadline there", async () => {
@@ -316,7 +316,7 @@ describe("an observer of words that exist at time zero", () => {
       measurements: { all: null, isCutOff: true, end: { timeMs: 200 } },
     });
     const hurried = run(protocol, { robots: 100, deadlineMs: 300 }).outcome;
-    expect(hurried.violations).toMatchObject([{ what: expect.stringContaining("--deadline") }]);
+    expect(hurried.violations).toMatchObject([{ what: expect.stringContaining("at the deadline") }]);
   });
 
   test("has final figures once the components of a split graph agree", () => {

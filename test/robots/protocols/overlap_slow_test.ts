@@ -32,7 +32,7 @@ test.for<[SettingValues, boolean]>([
 
 test("sim shows the note, with the option that removes the overlap", async () => {
   const { stdout } = await hearsayInProcess("sim --protocol rumor --latency 60ms".split(" "));
-  expect(stdout).toMatch(/^note +exchanges overlap.*--gossip-interval/m);
+  expect(stdout).toMatch(/^warning +exchanges overlap.*--gossip-interval/m);
 });
 
 test("an experiment warns once, and marks the rows whose exchanges overlap", async () => {
