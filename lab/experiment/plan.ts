@@ -270,10 +270,6 @@ function simulatedSettings(
 ): SettingValues {
   const settings = { ...pickSettings(given, "simulated") };
   const hasFixedLength = isObserved || settings.publishEveryMs !== undefined;
-  if (hasFixedLength && settings.deadlineMs !== undefined)
-    throw usageError(
-      `cannot use ${names.deadlineMs} with a stream or an observer: an experiment only measures them, so check convergence with sim`,
-    );
   // The simulator refuses groups where they have no effect, but real robots may still need them.
   if (real && !hasPeerBlocks(settings)) settings.robotsPerProcess = undefined;
   // If a simulation has a fixed length, a timeout concerns only the real runs.

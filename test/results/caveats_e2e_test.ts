@@ -178,7 +178,14 @@ const EXAMPLES: Record<keyof typeof CAVEATS, Example> = {
     status: "passed",
     text: "reports were missing in 1 of 1",
     result: {
-      observation: { names: [], values: {}, curve: [ROUND], notes: [], survivors: 2, totals: finishedFacts().real.result.measurements!.end },
+      observation: {
+        names: [],
+        values: {},
+        curve: [ROUND],
+        notes: [],
+        survivors: 2,
+        totals: finishedFacts().real.result.measurements!.end,
+      },
     },
   },
   "cut-off": {

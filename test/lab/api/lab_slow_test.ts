@@ -141,7 +141,10 @@ describe("checkProtocol", () => {
     const { stdout } = await hearsayInProcess(
       "sim --swarm --seeds 3..8 --jobs 1 --json".split(" "),
     );
-    const { traceHash, faultsFired, status, answer, caveats } = JSON.parse(stdout) as Record<string, unknown>;
+    const { traceHash, faultsFired, status, answer, caveats } = JSON.parse(stdout) as Record<
+      string,
+      unknown
+    >;
     expect(
       await checkProtocol({ protocol: "anti-entropy", swarm: true, seed: 3, seeds: 6 }),
     ).toEqual({ runs: 6, traceHash, faultsFired, runsDiedOut: 0, status, answer, caveats });

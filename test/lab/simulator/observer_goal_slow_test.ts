@@ -275,13 +275,16 @@ describe("an observer of words that exist at time zero", () => {
     expect(stdout).toContain("convergence cannot be checked while the faults last");
   });
 
-  test("is marked in an experiment if it breaks its promise, and has no deadline there", async () => {
-    const protocol = `${observing("rumor", "{}", "promisesConvergence: true,")}:k=1`;
-    const options = `--protocol ${protocol} --robots 100 --seeds 1 --jobs 1`;
-    expect((await experiment(options)).rows[0]!["note"]).toContain("broke its promise");
-    const args = ["experiment", ...options.split(" "), "--deadline=1s"];
-    const { code, stderr } = await hearsayInProcess(args, { cwd: tempDirectory() });
-    expect([code, stderr]).toEqual([2, expect.stringContaining("cannot use --deadline")]);
+  test("fails an experiment if it breaks its promise, with the deadline that sim has", async () => {
+    const dying = `${observing("rumor", "{}", "promisesConvergence: true,")}:k=1`;
+    const { rows } = await experiment(`--protocol ${dying} --robots 100 --seeds 1 --jobs 1`);
+    expect(rows).toMatchObject([{ status: "violated", note: expect.stringContaining("died out") }]);
+    const slow = `${pushing("robot.known")}:rounds=2`;
+    const args = ["experiment", "--protocol", slow, "--robots", "100", "--seeds", "1"];
+    const codes = [];
+    for (const more of [[], ["--deadline=300ms"]])
+      codes.push((await hearsayInProcess([...args, ...more], { cwd: tempDirectory() })).code);
+    expect(codes).toEqual([0, 1]);
   });
 
   test.for([
@@ -316,7 +319,9 @@ describe("an observer of words that exist at time zero", () => {
       measurements: { all: null, isCutOff: true, end: { timeMs: 200 } },
     });
     const hurried = run(protocol, { robots: 100, deadlineMs: 300 }).outcome;
-    expect(hurried.violations).toMatchObject([{ what: expect.stringContaining("at the deadline") }]);
+    expect(hurried.violations).toMatchObject([
+      { what: expect.stringContaining("at the deadline") },
+    ]);
   });
 
   test("has final figures once the components of a split graph agree", () => {
