@@ -80,10 +80,8 @@ export function chartFigure(summary: ExperimentSummary, name: ChartName, view: C
     explainCutOff(summary, measures),
     describeSample(summary, kind),
     kind !== "curve" &&
-      summary.combinations.some(
-        ({ observed, statuses }) => observed && (statuses["timed-out"] || statuses.violated),
-      ) &&
-      "The means include runs that timed out or had a violation.",
+      summary.combinations.some(({ observed, statuses }) => observed && statuses["timed-out"]) &&
+      "The means include runs that timed out.",
     marks.some((mark) => mark.kind.startsWith("partial-")) &&
       "In a dashed mean, runs that have ended keep their last value, and runs without a value are omitted.",
     marks.some(({ isPartial }) => isPartial) &&

@@ -98,12 +98,12 @@ test("two repeating hosts carry one run after another", async () => {
     startHearsay(args.split(" "), { cwd: tempDirectory() });
   }
   const rows = await realRows(
-    `--robots 2 --copies 1 --loss 0,0.2 --seeds 1 --run ${run} --hosted 0 --redis ${redisUrl()}`,
+    `--robots 2 --copies 1 --duplicate 0,1 --seeds 1 --run ${run} --hosted 0 --redis ${redisUrl()}`,
   );
   expect(rows).toMatchObject([{ status: "converged" }, { status: "converged" }]);
 });
 
-test("runs fail if their host dies, or if their fault plan has changed", async () => {
+test("a run is inconclusive if its host dies, and fails if its fault plan has changed", async () => {
   const cwd = tempDirectory();
   const run = freshRun();
   const plan = join(cwd, "plan.json");
@@ -120,7 +120,7 @@ test("runs fail if their host dies, or if their fault plan has changed", async (
   writeFileSync(plan, '{"rules":[]}');
   host.process.kill("SIGKILL");
   expect(await rows).toMatchObject([
-    { status: "failed", residue: "", note: expect.stringMatching(/the host of r\d is gone/) },
+    { status: "inconclusive", residue: "", note: expect.stringMatching(/the host of r\d is gone/) },
     { status: "failed", note: expect.stringContaining("has changed") },
   ]);
 });

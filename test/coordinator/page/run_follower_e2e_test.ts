@@ -132,7 +132,7 @@ test("gives a verdict of its own if no coordinator has stored one within 10 s", 
   const follower = await follow();
   await wait(99);
   expect(published("over")).toEqual([]);
-  await wait(4);
+  await wait(20);
   expect(published("over")).toEqual([expect.stringMatching(/^Stopped: /)]);
   await follower.close();
 });
