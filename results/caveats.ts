@@ -116,14 +116,13 @@ export const CAVEATS = {
     isShared: true,
     find: ({ sweep }) => sweep?.untested && [sweep.untested],
   },
-  // A command presents the missed words as its measurement, but a passing test would hide them.
   "promise-untested": {
     level: "inconclusive",
-    find: (run, option) => run.purpose === "test" && findUncheckedPromise(run, option),
+    find: (run, option) => isPromiseDue(run) && findUncheckedPromise(run, option),
   },
   "promise-unchecked": {
     level: "note",
-    find: (run, option) => run.purpose !== "test" && findUncheckedPromise(run, option),
+    find: (run, option) => !isPromiseDue(run) && findUncheckedPromise(run, option),
   },
   infeasible: {
     level: "warning",
@@ -309,11 +308,18 @@ function damageRule(kind: Damage["kind"], advice: string): CaveatRule {
   };
 }
 
-function adviseOnIdleRule({ setup, real }: RunFacts, text: string, option: Spelling): string {
+function adviseOnIdleRule(
+  { setup, simulated, real, purpose }: RunFacts,
+  text: string,
+  option: Spelling,
+): string {
   const { plan, protocol } = setup!;
   if (plan.rules.some((rule) => rule.kind === "crash-stop" && describeRule(rule) === text))
     return "the fraction is less than one robot, or the run ends before the crash";
   if (!hasWinner(setup!)) return "make it earlier or more likely, or the run longer";
+  const isExperiment = real ? purpose !== "secret" : simulated?.coverageMs !== undefined;
+  if (isExperiment)
+    return "make it earlier or more likely, as an experiment ends a run once it is measured";
   return real || protocol.promisesConvergence
     ? `if it needs more time, increase ${option.quietMs}`
     : `if gossip dies out first, make the run last with ${option.faultMs}`;
@@ -324,9 +330,9 @@ function describeEarlyEnd({ real, purpose }: RunFacts): Finding | undefined {
   if (real === undefined || real.end.cause === "won") return undefined;
   const { cause, reason } = real.end;
   if (cause === "measured" || cause === "violation" || cause === "protocol-error") return undefined;
-  if (cause === "stopped" ? real.expectsStop : cause === "died-out" && purpose !== "secret")
-    return undefined;
-  return [reason];
+  const isExpected =
+    purpose === "secret" ? cause === "stopped" && real.expectsStop : cause === "died-out";
+  return isExpected ? undefined : [reason];
 }
 
 /** Detects a measurement that a time limit or a command has ended before it had a result. */
@@ -421,10 +427,29 @@ function findBrokenPromise(run: RunFacts, option: Spelling): Finding | Absent {
     return undefined;
   if (!part.isCutOff) return diedOutFinding;
   if (real.result.payloadMessages === 0) return [`${broken}: it sent no word, and ${missed}`];
-  // This is the simulator's deadline, unless the graph or the network lengthens it.
-  const deadline = setup.topology || setup.network ? Infinity : convergenceRounds(setup.robots);
-  const rounds = setup.stream ? setup.stream.coolDownMs / setup.gossipMs : measurements!.end.rounds;
-  return rounds > deadline && [`${broken} within ${pluralize(deadline, "round")}: ${missed}`];
+  return deadlineShare(run) > 1 && [`${broken} by the simulator's deadline: ${missed}`];
+}
+
+/**
+ * Returns how much of the simulator's deadline a real run has given to its gossip. It is 0 if faults,
+ * load, the graph or the network could explain why words are late.
+ */
+function deadlineShare({ setup, real }: RunFacts): number {
+  const { robots, stream, gossipMs, topology, network } = setup!;
+  if (!real || topology || network || real.result.overload || real.result.faults.length > 0)
+    return 0;
+  const rounds = stream ? stream.coolDownMs / gossipMs : real.result.measurements!.end.rounds;
+  return real.result.deliveries?.hasEndedEarly ? 0 : rounds / convergenceRounds(robots);
+}
+
+/**
+ * Checks whether missed words keep a run from passing. A command presents them as its measurement, but
+ * a passing test would hide them. A quarter of the deadline is several times what gossip needs.
+ */
+function isPromiseDue(run: RunFacts): boolean {
+  return (
+    run.purpose === "test" || (describeMissedWords(run) !== undefined && deadlineShare(run) >= 0.25)
+  );
 }
 
 /** Detects a run without a winner that has missed words, and could not be held to its promise. */
@@ -445,6 +470,9 @@ function findUncheckedPromise(run: RunFacts, option: Spelling): Finding | Absent
     ];
   return (
     !simulated &&
-    !findBrokenPromise(run, option) && [`${fact} in this real run`, "check it with hearsay sim"]
+    !findBrokenPromise(run, option) && [
+      `${fact}, because a real run does not wait for the deadline`,
+      "check it with hearsay sim",
+    ]
   );
 }

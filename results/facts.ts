@@ -54,7 +54,7 @@ export type RealRunFacts = RunFacts & Required<Pick<RunFacts, "setup" | "real">>
 export interface RealFacts {
   readonly result: RunResult;
   readonly end: RunEnd;
-  /** Whether the run was meant to continue until someone stopped it. */
+  /** Whether a run with a winner was meant to continue until someone stopped it. */
   readonly expectsStop: boolean;
   readonly waitsForAll: boolean;
   /** The robots, or groups, that had not loaded at time zero. */

@@ -162,8 +162,8 @@ Ctrl-C ends a run. After SIGTERM or a crash, the robots of a run with --run and
 
 The variable HEARSAY_SOME_NAME sets --some-name, except for --watch, --control,
 --bind and --health-bind.
-Exit codes: 0 one robot wrote the correct secret, an observed run or a stream
-was measured to its end, or you ended a run with --control; 1 failure;
+Exit codes: 0 one robot wrote the correct secret, you ended such a run with
+--control, or an observed run or a stream was measured to its end; 1 failure;
 2 unusable arguments or input; 3 the measurement is inconclusive;
 130 interrupted; 143 terminated.`,
     )

@@ -63,7 +63,8 @@ async function perform(run: RunName, flags: JsonRunFlags): Promise<void> {
   }
   printText(`${describeStatus(status, process.stdout).join("\n")}\n`);
   if (access?.cliCommand) printText(`\ninspect Redis with: ${access.cliCommand}\n`);
-  for (const warning of [...status.startErrors, ...warningsOf(status)])
+  const damage = status.damage?.map(({ what }) => what) ?? [];
+  for (const warning of [...status.startErrors, ...damage, ...warningsOf(status)])
     printNotice(`warning: ${warning}`);
 }
 

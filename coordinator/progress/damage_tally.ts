@@ -45,6 +45,9 @@ const DAMAGE: Partial<Record<EventCause, [Damage["kind"], Wording]>> = {
 /** Limit on distinct incidents, as each crash may have another error. It exceeds a screen. */
 const INCIDENTS_MAX = 50;
 
+/** After Redis has failed a command, BullMQ pauses before it retries, so the first ticks may be late. */
+const RECOVERY_MS = 2000;
+
 export class DamageTally {
   readonly #incidents = new Map<string, Incident>();
   #fromMs = Infinity;
@@ -58,7 +61,8 @@ export class DamageTally {
     );
     return incidents.flatMap((incident) => {
       const { cause, reason, names, fromMs, untilMs, longestMs, count } = incident;
-      if (untilMs < this.#fromMs || fromMs > this.#untilMs || names.size === 0) return [];
+      const afterMs = cause === "redis-refused" || cause === "redis-closed" ? RECOVERY_MS : 0;
+      if (untilMs + afterMs < this.#fromMs || fromMs > this.#untilMs || names.size === 0) return [];
       const [kind, describe] = DAMAGE[cause]!;
       const who = formatList([...names].sort(new Intl.Collator("en", { numeric: true }).compare));
       const time = formatDuration(Math.round(longestMs / 1000) * 1000);

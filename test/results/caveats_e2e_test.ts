@@ -522,6 +522,35 @@ describe("a real run", () => {
   );
 });
 
+test.for([
+  [10, "passed", "promise-unchecked"],
+  [20, "inconclusive", "promise-untested"],
+  [51, "failed", "broken-promise"],
+] as const)(
+  "a real run that still misses promised words after %i rounds is %s",
+  ([rounds, status, code]) => {
+    const observed = finishedFacts({
+      protocol: { ...RUN_CONFIG.protocol, isObserved: true, spreadsWords: true },
+    });
+    const { measurements } = observed.real.result;
+    const facts = withResult(observed, {
+      ending: { kind: "measured", reason: "observed" },
+      measurements: { ...measurements!, end: { ...measurements!.end, rounds } },
+      payloadMessages: 1,
+    });
+    expect(verdictOf({ ...facts, purpose: undefined })).toMatchObject({
+      status,
+      caveats: [{ code }],
+    });
+  },
+);
+
+test("ending a run with --control passes only if the run is not a measurement", () => {
+  const facts = finishedFacts({ startsPaused: true, end: { cause: "stopped", reason: "stopped" } });
+  expect(verdictOf(facts).status).toBe("passed");
+  expect(verdictOf({ ...facts, purpose: undefined }).answer).toBe("Inconclusive: stopped");
+});
+
 test("a measured run in which half the robots never start is inconclusive", async () => {
   const args = "run --protocol push-sum:rounds=5 --robots 4 --hosted 2 --timeout 40s --no-live";
   const { code, stdout } = await hearsay([

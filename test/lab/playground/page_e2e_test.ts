@@ -621,7 +621,7 @@ describe("playground editor", () => {
 
   it("stops an endless loop, and restores that draft after a reload without running it", async () => {
     const { page, errors } = await open(EDITING);
-    for (const draft of [PUSH_SUM.replace("sum /= 2;", "for (;;);"), `for (;;);${PUSH_SUM}`]) {
+    for (const draft of [PUSH_SUM.replace("sum /= parts;", "for (;;);"), `for (;;);${PUSH_SUM}`]) {
       await runDraft(page, draft);
       await eventually(async () => (await page.isEnabled("#stop")) && page.workers().length === 1);
       for (const outdated of ["#problem", "#result", "#trace"])
