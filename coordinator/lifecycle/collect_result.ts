@@ -62,9 +62,7 @@ export async function collectResult(
     } catch (error) {
       // Only the file that the user asked for is essential.
       const list = path === (options.out ?? own) ? problems : warnings;
-      list.push(
-        `${written.robot} won, but the coordinator cannot write ${path}: ${(error as Error).message}`,
-      );
+      list.push(`the coordinator cannot write ${path}: ${(error as Error).message}`);
     }
   }
   return { copy, problems, warnings };

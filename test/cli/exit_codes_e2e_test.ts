@@ -54,7 +54,7 @@ const ROWS: readonly (readonly [code: number, line: string])[] = [
   [0, "sim --trace --robots 2"],
   [0, "glomers --only 1 --virtual --seed 1"],
   [0, "mesh keygen"],
-  [0, "experiment --loss 0,1 --timeout 2s --seeds 1"],
+  [0, "experiment --loss 0,0.5 --seeds 1"],
   [1, `${ECHO} --module wrong.mjs`],
   [1, `${ECHO} --module wrong.mjs --seeds 2`],
   [1, `${CHECK} invalid.jsonl`],
@@ -96,6 +96,7 @@ const ROWS: readonly (readonly [code: number, line: string])[] = [
   [3, `${ECHO} --module echo.mjs --faults late.json --seeds 2`],
   [3, `${CHECK} unknown.jsonl`],
   [3, "sim --trace --robots 1 --loss 0.5"],
+  [3, "experiment --loss 0,1 --timeout 2s --seeds 1"],
 ];
 
 /** These read half a gigabyte each. */

@@ -77,7 +77,7 @@ it("the web page can partition the network, kill and restart robots, and set the
     expect(await page.textContent("#command-error")).toBe("");
 
     await hearsay(["stop", "control", ...at.slice(2)]);
-    await waitForText("#status", "The run ended without a winner");
+    await waitForText("#status", "Stopped: ");
     expect(errors).toEqual([]);
     expect((await run.finished).code).toBe(0);
     const files = readdirSync(join(dir, "control")).map((name) => join(dir, "control", name));
@@ -135,7 +135,7 @@ it(
     expect(await page.innerText("#secret-words")).toMatch(/^This text was split/);
     const before = await layout();
     await page.click("#end");
-    await waitForText("#status", "The run ended without a winner");
+    await waitForText("#status", "Stopped: ");
     expect(await layout()).toEqual(before);
     expect(await page.isDisabled("#cut")).toBe(true);
     await expectAccessible(page);

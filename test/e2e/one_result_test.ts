@@ -13,8 +13,8 @@ import { hearsayInProcess } from "../cli/in_process.ts";
 import { hearsay, onSharedRedis, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 
-/** Fields whose contents are not results, but stored settings or statistics by measurement. */
-const OPAQUE = new Set(["config", "plan", "estimates"]);
+/** Fields whose contents are not results, but stored settings, or statistics by measurement or status. */
+const OPAQUE = new Set(["config", "plan", "estimates", "statuses"]);
 
 const PARTS = ["measurements", "deliveries", "observation"] as const;
 
@@ -97,7 +97,8 @@ test.for([
     expect(
       readFileSync(join(cwd, run, "report.html"), "utf8").match(/ run --[^<]*--seed (\w+)/)?.[1],
     ).toBe(real.seed);
-    expect(record.result).toEqual(real);
+    const { status: verdict, answer, caveats } = record;
+    expect({ ...record.result, status: verdict, answer, caveats }).toEqual(real);
     // The coordinator words the reason again once it has the robots' last reports.
     expect({ ...snapshot.ending, reason: "" }).toEqual({ ...real.ending, reason: "" });
     expect(sweep.endings).toEqual({ [kind]: 2 });

@@ -35,7 +35,7 @@ it("the live page and the report both show the result of a run with injected fau
     const result = resultOf(await run.finished);
     const won = `${winnerOf(result)} won`;
     const report = join(dir, "page/report.html");
-    const ending = `${won}; the full report is in ${report}`;
+    const ending = `${result.answer}; the full report is in ${report}`;
     await eventually(async () => (await live.page.textContent("#status")) === ending);
     await eventually(async () =>
       /^\d of 6 know all 7 words(1 in \d+ messages drawn)?$/.test(

@@ -151,13 +151,13 @@ describe("hearsay run", () => {
     const { file } = resultOf(done);
     const winner = winnerOf(resultOf(done));
     expect({ code: done.code, file }).toEqual({ code: 1, file: join(dir, run, "secret.txt") });
-    const cause = `${winner} won, but the coordinator cannot write ${out}: EISDIR`;
+    const cause = `the coordinator cannot write ${out}: EISDIR`;
     expect(done.stderr.trim().split("\n").at(-1)).toContain(cause);
     expect(JSON.parse(await readFile(record, "utf8")).problems).toEqual([
       expect.stringContaining(cause),
     ]);
     const report = await readFile(join(dir, run, "report.html"), "utf8");
-    expect(report).toContain(`${winner} won, but the run failed</h1>`);
+    expect(report).toContain(`${winner} won, but the run failed: ${cause}`);
   });
 
   test("reports an invalid value in the winner key", async () => {

@@ -184,7 +184,8 @@ describe.for(coveringSets("real").map((set, index) => ({ set, index })))(
         // The test's own timeout would count as a setting in a set that has none.
         { cwd, env: { HEARSAY_TIMEOUT: "", ...(usesVariables && Object.fromEntries(variables)) } },
       );
-      expect(code, stderr).toBe(0);
+      // The sample faults are too rare to fire, which voids a measurement but not a written secret.
+      expect(code, stderr).toBe(values.publishEveryMs ? 3 : 0);
       expect(stderr).not.toContain("unknown variable");
 
       // Robots get their settings from these two keys, and from nowhere else.

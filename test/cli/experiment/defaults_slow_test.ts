@@ -71,7 +71,8 @@ function directoryWithFiles(): string {
 
 async function summaryOf(options: string): Promise<ExperimentSummary> {
   const { summary, code } = await experiment(`${options} --seeds 3 --jobs 1`, directoryWithFiles());
-  expect(code).toBe(0);
+  const hasTimedOut = summary.combinations.some(({ statuses }) => statuses["timed-out"]);
+  expect(code, JSON.stringify(summary.caveats)).toBe(hasTimedOut ? 3 : 0);
   return summary;
 }
 
@@ -166,7 +167,7 @@ test("a short interval does not cut off a protocol with a timer", async () => {
 
 test("a protocol without a promise has no deadline after its faults end either", async () => {
   const { combinations } = await summaryOf(
-    "--protocol wait.mjs --robots 25 --topology grid --words 1 --gossip-interval 10ms --duplicate 0.1 --fault-duration 1s",
+    "--protocol wait.mjs --robots 25 --topology grid --words 1 --gossip-interval 10ms --duplicate 1 --fault-duration 1s",
   );
   expect(combinations[0]!.statuses.converged).toBe(3);
 });

@@ -8,7 +8,7 @@ import { byTier } from "../../support/runs.ts";
 import { sim } from "./fixture.ts";
 
 describe.each([
-  ["--loss 1 --timeout 500ms", "1 run did not converge"],
+  ["--loss 1 --timeout 500ms", "the run did not converge within 500 ms"],
   ["--robots 1 --loss 0.5", "a requested fault never fired: drop 50% of messages"],
 ])("%s", (flags, reason) => {
   const args = [...flags.split(" "), "--seed", "1"];

@@ -92,7 +92,7 @@ class Machine {
   /** Searches in a child process, which prints the server's directory or the error, and then waits. */
   findInChild(env: NodeJS.ProcessEnv = {}) {
     const script = `
-      import { findRedis } from "./redis/find.ts";
+      import { findRedis } from "./redis/server/find.ts";
       const options = { env: process.env, cacheDir: process.argv[1], log() {} };
       console.log(await findRedis(options).then((found) => found.access.directory, String));
       process.stdin.resume();`;

@@ -42,7 +42,7 @@ async function runWithFault(options: string, ...rules: Rule[]): Promise<RunResul
       onOutput: (line) => void lines.push(line),
     });
     while (!lines.at(-1)!.includes("command-exited")) await sim.sleep(1000);
-    return JSON.parse(lines.find((line) => line.startsWith('{"run"'))!) as RunResult;
+    return JSON.parse(lines.find((line) => line.startsWith('{"status"'))!) as RunResult;
   });
   return run!.result;
 }

@@ -116,7 +116,10 @@ test("a report of an overlay counts the links to dead robots as the observer doe
   expect((await describeRobots(page, 1))[0]).toBe("r1 is up. Links: r2, r24.");
 });
 
-/** Each observer repeats the robots' reports as numbers, and is done only after a kill. */
+/**
+ * Each observer repeats the robots' reports as numbers, and is done only after a kill. It gets no
+ * context, because it would then wait for the robot to return.
+ */
 const WATCHED = {
   pushSum: {
     reported: "report",
@@ -150,9 +153,9 @@ for (const [rows, tier] of byTier<[keyof typeof WATCHED, number]>(
         "p.mjs": `import { ${name} as inner } from "hearsay/protocol";
           export default { ...inner, observe(count, parameters) {
             const observer = inner.observe(count, { ...parameters, epsilon: 1e-10 });
-            return (reports, ...rest) => ({
+            return (reports, round, timeMs) => ({
               ...Object.fromEntries([...reports].map(([id, report]) => ["r" + id, ${reported}])),
-              done: observer(reports, ...rest).done && reports.size < count,
+              done: observer(reports, round, timeMs).done && reports.size < count,
             });
           } };`,
       });

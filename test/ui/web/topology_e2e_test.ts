@@ -93,7 +93,7 @@ it("shows the edge list, names and die-out of a real run, live and in its report
   await hearsay(["run", ...ONE_WORD, ...flags, ...onSharedRedis(run, directory)]);
   for (const url of await pagesOf(run, directory)) {
     const page = await open(url);
-    await page.getByText("The gossip died out: 1 of 3 robots have the secret").waitFor();
+    await page.locator("#status, h1", { hasText: /^Gossip died out when 1 of 3 robots/ }).waitFor();
     await page.locator("#window", { hasText: "2 messages (2 flood), 2 dropped" }).waitFor();
     expect(await page.textContent("#figures, [data-row=messages]")).toContain("2 flood");
     expect(await page.textContent("#payload-names")).toBe(": flood");
