@@ -20,10 +20,12 @@ function relax(name: string, value: unknown): unknown {
 }
 
 /** Starts a server with the stored keys, and returns its URL. */
-async function restoreRedis(): Promise<string> {
+async function restoreRedis(release = "0.1.0"): Promise<string> {
   const { url } = await startRedis();
   const redis = await openRedis(url);
-  const commands = parseLines<[string, ...string[]]>(readText(RELEASE, "redis/keys.jsonl"));
+  const commands = parseLines<[string, ...string[]]>(
+    readText(import.meta.dirname, release, "redis/keys.jsonl"),
+  );
   await Promise.all(
     commands.map(([name, ...args]) =>
       redis.call(name, ...args.map((arg) => Buffer.from(arg, "latin1"))),
@@ -44,11 +46,16 @@ async function watch(target: string, cwd: string): Promise<(path: string) => Pro
   return async (path) => (await fetch(new URL(path, url))).text();
 }
 
-test.for(["won", "observed", "stream"])(
-  "status and inspect show all that Redis has of the run %s, and clean deletes it",
-  async (run) => {
-    const url = await restoreRedis();
-    const cwd = copySamples("0.1.0/redis");
+test.for([
+  ["won", "0.1.0"],
+  ["observed", "0.1.0"],
+  ["stream", "0.1.0"],
+  ["idle", "0.2.0"],
+] as const)(
+  "status and inspect show all that Redis has of the run %s from %s, and clean deletes it",
+  async ([run, release]) => {
+    const url = await restoreRedis(release);
+    const cwd = copySamples(`${release}/redis`);
     const print = async (command: string, ...more: string[]) =>
       (await hearsayInProcess([command, run, "--redis", url, ...more], { cwd })).stdout;
     const status = JSON.parse(readText(cwd, `${run}.status.json`), relax) as object;
