@@ -106,6 +106,8 @@ export const CAVEATS = {
     isShared: true,
     isItemized: true,
     find: (run, option) =>
+      // An outage may have swallowed the reports of a fault.
+      !run.real?.damage.some(({ kind }) => kind === "outage") &&
       run.neverFired?.map((rule) => [
         `a requested fault never fired: ${rule}`,
         adviseOnIdleRule(run, rule, option),

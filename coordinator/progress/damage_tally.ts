@@ -62,8 +62,11 @@ export class DamageTally {
     return incidents.flatMap((incident) => {
       const { cause, reason, names, fromMs, untilMs, longestMs, count } = incident;
       const afterMs = cause === "redis-refused" || cause === "redis-closed" ? RECOVERY_MS : 0;
-      if (untilMs + afterMs < this.#fromMs || fromMs > this.#untilMs || names.size === 0) return [];
       const [kind, describe] = DAMAGE[cause]!;
+      // An outage can hide time zero from the coordinator until the end.
+      const hidesStart = kind === "outage" && this.#fromMs > this.#untilMs;
+      const isEarly = untilMs + afterMs < this.#fromMs && !hidesStart;
+      if (isEarly || fromMs > this.#untilMs || names.size === 0) return [];
       const who = formatList([...names].sort(new Intl.Collator("en", { numeric: true }).compare));
       const time = formatDuration(Math.round(longestMs / 1000) * 1000);
       const was = names.size > 1 ? "were" : "was";

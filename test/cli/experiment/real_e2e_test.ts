@@ -125,16 +125,18 @@ test("a run is inconclusive if its host dies, and fails if its fault plan has ch
   ]);
 });
 
-test("a run that times out because Redis is gone has failed", LONG, async () => {
+test("a run that times out because Redis is gone is inconclusive", LONG, async () => {
   const redis = await startRedis();
   const rows = realRows(
     `--robots 2 --copies 1 --loss 1 --seeds 1 --timeout 20s --run a --redis ${redis.url}`,
     tempDirectory(),
-    1,
+    3,
   );
   await waitFor(async () => expect(await statusOf("a", redis.url)).toMatch(/"startedAtMs":\d/));
   await redis.stop();
-  expect(await rows).toMatchObject([{ status: "failed", note: expect.stringContaining("Redis") }]);
+  expect(await rows).toMatchObject([
+    { status: "inconclusive", note: expect.stringContaining("Redis") },
+  ]);
 });
 
 test("Ctrl-C stops a real run, which leaves no row", async () => {

@@ -63,6 +63,14 @@ test.each<[string, HearsayEvent[], string[]]>([
   expect(tallyOf(events).damage.map(({ what }) => what)).toEqual(expected);
 });
 
+test("names an outage, but no failed start, if the run ends before time zero is seen", () => {
+  const tally = new RunTally(["r1"]);
+  for (const event of [died("r1", "signal", 500), silence(4900, 4000)]) tally.apply(event);
+  expect(tally.damage).toEqual([]);
+  tally.disturbances.mark("ended", 5000);
+  expect(tally.damage).toEqual([{ kind: "outage", what: "Redis did not answer for 4 s" }]);
+});
+
 test("counts the messages of an outage neither as lost nor as a fault", () => {
   const lost = {
     kind: "lost",
