@@ -27,7 +27,7 @@ import { formatObserved, type RunObservation } from "../lib/gossip/observation.t
 import type { DeliveryMeasurements } from "../lib/gossip/deliveries.ts";
 import type { RunFacts } from "./facts.ts";
 import { summaryRows } from "./rows.ts";
-import { caveatRows } from "./verdict.ts";
+import { caveatRowsBelowAnswer } from "./verdict.ts";
 
 /** With more robots than this, the ring alone no longer shows who knows how much. */
 const SMALL_RUN_ROBOTS_MAX = 100;
@@ -66,8 +66,9 @@ export async function reportPage(report: ReportContent): Promise<string> {
   const hasReplay = words !== undefined || metadata.groupSizes === undefined;
   const showsDistribution = metadata.nodes.length > SMALL_RUN_ROBOTS_MAX;
   // Only the cause of a failure precedes the picture, which many caveats would push off the screen.
-  const paragraphs = rowElements(caveatRows(verdict).map(([label, text]) => [label, [text]]));
-  const cause = verdict.status === "passed" ? undefined : paragraphs.shift();
+  const caveats = caveatRowsBelowAnswer(verdict);
+  const paragraphs = rowElements(caveats.map(([label, text]) => [label, [text]]));
+  const cause = caveats[0]?.[0] === verdict.status ? paragraphs.shift() : undefined;
   const rows = rowElements(summaryRows(facts, verdict));
   const data = [
     dataElement('id="metadata"', pack({ ...metadata, showsDistribution })),

@@ -141,6 +141,11 @@ export function caveatRows(verdict: RunVerdict): [label: string, text: string][]
   });
 }
 
+/** Returns the rows for a page that shows the answer, without one that would only repeat it. */
+export function caveatRowsBelowAnswer(verdict: RunVerdict): [label: string, text: string][] {
+  return caveatRows(verdict).filter(([, text]) => !verdict.answer.endsWith(text));
+}
+
 function statusOf({ code }: Caveat): RunVerdict["status"] {
   const level = RULES.get(code)?.level;
   if (level === "failed") return level;

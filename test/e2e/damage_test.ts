@@ -9,8 +9,6 @@ import { expect, onTestFinished, test } from "vitest";
 import type { Damage } from "../../lib/gossip/result.ts";
 import { robotId } from "../../lib/ids.ts";
 import { signalProcess } from "../../lib/platform/signal_process.ts";
-import type { RunResult } from "../../results/run_result.ts";
-import type { RunVerdict } from "../../lib/gossip/result.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
 import { eventually } from "../support/eventually.ts";
 import { hearsay, resultOf, startHearsay, tempDirectory } from "../support/hearsay.ts";
@@ -260,7 +258,7 @@ for (const [rows, tier] of byTier(GATE, SLOW)) {
     const scene = await start(args);
     await act(scene);
     const finished = await scene.running.finished;
-    const { status, caveats, messages } = resultOf(finished) as RunResult & RunVerdict;
+    const { status, caveats, messages } = resultOf(finished);
     if (kind === undefined) return expect(status, JSON.stringify(caveats)).toBe("passed");
     expect([finished.code, status]).toEqual([3, "inconclusive"]);
     expect(caveats).toContainEqual(

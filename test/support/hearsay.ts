@@ -12,6 +12,7 @@ import { pathToFileURL } from "node:url";
 import { onTestFinished } from "vitest";
 
 import type { RunResult } from "../../results/run_result.ts";
+import type { RunVerdict } from "../../lib/gossip/result.ts";
 import { LONG_TIMEOUT } from "./long_timeout.ts";
 import { redisUrl } from "./redis.ts";
 
@@ -84,9 +85,9 @@ export function hearsay(args: readonly string[], options?: HearsayOptions): Prom
 }
 
 /** Parses the result that `--json` printed on stdout. */
-export function resultOf({ stdout, stderr, code }: Finished): RunResult {
+export function resultOf({ stdout, stderr, code }: Finished): RunResult & RunVerdict {
   try {
-    return JSON.parse(stdout) as RunResult;
+    return JSON.parse(stdout) as never;
   } catch {
     throw new Error(`no JSON on stdout (exit ${code}): ${stdout}\n${stderr}`);
   }

@@ -78,6 +78,7 @@ test("announces five seconds of silence, its explanation and its end", () => {
   expect(published("silence")).toEqual([]);
   vi.advanceTimersByTime(200);
   live.onTicksPaused();
+  live.onEvent({ kind: "disturbed", robot: "", cause: "ticks-paused" });
   vi.advanceTimersByTime(200);
   live.onEvent({ kind: "ticked", robot: "r1" });
   vi.advanceTimersByTime(200);

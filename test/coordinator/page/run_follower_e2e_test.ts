@@ -122,7 +122,7 @@ test("waits for the coordinator's verdict, and shows its caveats", async () => {
   await store.redis.hset(store.keys.run, { reported: 1, verdict });
   await wait(3);
   expect(published("over")).toEqual(["Inconclusive"]);
-  expect(published("warnings").at(-1)).toEqual(["Inconclusive: r1 died"]);
+  expect(published("caveats")).toEqual([["Inconclusive: r1 died"]]);
   await follower.close();
 });
 

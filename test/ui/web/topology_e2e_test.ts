@@ -6,6 +6,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 
 import { openRunPage } from "../../../coordinator/page/run_page.ts";
+import type { RunVerdict } from "../../../lib/gossip/result.ts";
 import type { RunName } from "../../../robots/redis/keys.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
 import { protocolWith } from "../../e2e/protocols/fixture.ts";
@@ -100,6 +101,22 @@ it("shows the edge list, names and die-out of a real run, live and in its report
     expect(await page.textContent("#setup")).toBe(
       `Protocol: flood. Topology: ${edges}, with 3 edges and 2 neighbors per robot.`,
     );
+  }
+});
+
+it("shows every caveat of an inconclusive run, live and in its report", async () => {
+  const run = freshRun();
+  const directory = tempDirectory();
+  const rules = [1, 2, 3, 4, 5].map((i) => ({ kind: "loss", rate: i / 1e6 }));
+  const stream = "--robots 2 --words 2 --publish-every 50ms --warm-up 0 --cool-down 1s --json";
+  const flags = [...stream.split(" "), "--faults", JSON.stringify({ rules })];
+  const { stdout } = await hearsay(["run", ...flags, ...onSharedRedis(run, directory)]);
+  const facts = (JSON.parse(stdout) as RunVerdict).caveats.map(({ fact }) => fact);
+  expect(facts.length).toBeGreaterThanOrEqual(rules.length);
+  for (const url of await pagesOf(run, directory)) {
+    const page = await open(url);
+    await page.locator("#status, h1", { hasText: `Inconclusive: ${facts[0]}` }).waitFor();
+    for (const fact of facts) expect(await page.innerText("main")).toContain(fact);
   }
 });
 

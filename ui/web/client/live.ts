@@ -5,7 +5,7 @@
  */
 import { startLiveView } from "./live_view.ts";
 import type { KnownWordsRecord, PageSecret, RedisState } from "./panel_data.ts";
-import { SecretPanel, showRedisState, showWarnings } from "./run_panels.ts";
+import { SecretPanel, showCaveats, showRedisState, showWarnings } from "./run_panels.ts";
 
 const secret = new SecretPanel();
 const { player, currentRun } = startLiveView({
@@ -17,6 +17,7 @@ const { player, currentRun } = startLiveView({
     if (charts) charts.innerHTML = JSON.parse(data) as string;
   },
   redis: (data) => showRedisState(JSON.parse(data) as RedisState),
+  caveats: (data) => showCaveats(JSON.parse(data) as string[]),
   warnings: (data) => showWarnings(JSON.parse(data) as string[]),
 });
 player.playhead.onChange(() => secret.show(currentRun(), player.playhead.atS, player.selected));

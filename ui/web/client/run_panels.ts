@@ -104,6 +104,12 @@ export function showWarnings(warnings: readonly string[]): void {
   find("#warnings").replaceChildren(...recent.map((warning) => element("p", warning)));
 }
 
+/** Shows every caveat of the verdict, which supersedes the warnings. */
+export function showCaveats(caveats: readonly string[]): void {
+  showWarnings([]);
+  find("#caveats").replaceChildren(...caveats.map((caveat) => element("p", caveat)));
+}
+
 export function showRedisState(state: RedisState): void {
   const { inboxes, inboxCount, inboxEntries, tickQueues, supervision, restartJobs, winner } = state;
   find("#redis").hidden = false;
