@@ -26,7 +26,7 @@ import {
   type RunSchedule,
   wordCountOf,
 } from "./choice.ts";
-import type { ProtocolObserver } from "./types.ts";
+import type { ObserverContext, ProtocolObserver } from "./types.ts";
 import { ProtocolError } from "./runner.ts";
 
 /** The names of the other columns in the CSV files of a curve and of an experiment. */
@@ -187,12 +187,8 @@ export class ObserverRunner {
     while ((crashes.schedule[this.#crashCount]?.atMs ?? Infinity) <= timeMs)
       for (const robot of crashes.schedule[this.#crashCount++]!.robots)
         this.#crashed.add(robot + 1);
-    const result: unknown = observer(reports, round, timeMs, {
-      crashed: this.#crashed,
-      get inTransitSinceMs() {
-        return inTransitSinceMs(timeMs);
-      },
-    });
+    const context = new RoundContext(this.#crashed, () => inTransitSinceMs(timeMs));
+    const result: unknown = observer(reports, round, timeMs, context);
     if (isObject(result) && !(Symbol.iterator in result)) return result;
     const found = result instanceof Map ? "a Map" : quote(result);
     throw new Error(`it must return an object such as { error: 0.1 }, got ${found}`);
@@ -297,4 +293,19 @@ function textOf(key: string, value: unknown): string | undefined {
     .replaceAll(/\p{Cc}+/gu, " ")
     .trim();
   return line && value.length > TEXT_CHARACTERS_MAX ? `${line}…` : line || undefined;
+}
+
+/** This is a class because an object literal with a getter slows down the garbage collector. */
+class RoundContext implements ObserverContext {
+  readonly crashed: ReadonlySet<number>;
+  readonly #inTransitSinceMs: () => number;
+
+  constructor(crashed: ReadonlySet<number>, inTransitSinceMs: () => number) {
+    this.crashed = crashed;
+    this.#inTransitSinceMs = inTransitSinceMs;
+  }
+
+  get inTransitSinceMs(): number {
+    return this.#inTransitSinceMs();
+  }
 }
