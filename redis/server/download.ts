@@ -8,6 +8,7 @@ import { once } from "node:events";
 import * as http from "node:http";
 import * as https from "node:https";
 import type { Socket } from "node:net";
+import { addAbortSignal } from "node:stream";
 import { connect } from "node:tls";
 import { urlToHttpOptions } from "node:url";
 
@@ -122,8 +123,10 @@ async function get(
     throw new Error(`HTTP status ${statusCode}`);
   }
   const host = target.hostname!;
-  const createConnection = (): Socket => connect(withServerName({ socket, host }, host));
-  return (await send({ ...target, createConnection }))[0];
+  const tunnel = addAbortSignal(signal, connect(withServerName({ socket, host }, host)));
+  // Node refuses to send a request on a socket with unread data, such as a fast server's handshake.
+  await once(tunnel, "secureConnect");
+  return (await send({ ...target, createConnection: () => tunnel }))[0];
 }
 
 /** Sends a request and returns the response, along with the tunnel if the method is CONNECT. */
