@@ -3,7 +3,15 @@
  *
  * @module
  */
-import { fdatasync, fstatSync, fsync, readSync } from "node:fs";
+import {
+  fdatasync,
+  fdatasyncSync,
+  fstatSync,
+  fsync,
+  ftruncateSync,
+  readSync,
+  writeSync,
+} from "node:fs";
 import { type FileHandle, open, readFile, rename, rm } from "node:fs/promises";
 import { promisify } from "node:util";
 import { isError } from "../errors.ts";
@@ -47,6 +55,13 @@ export interface ReadableFile {
   read(offset: number, length: number): Buffer;
 }
 
+/** Synchronous write access to an open file; see {@linkcode OpenFile} for the operations. */
+export interface BlockingFile {
+  write(offset: number, bytes: Uint8Array): void;
+  truncate(length: number): void;
+  sync(): void;
+}
+
 /** A file that is open for reading and writing. */
 export interface OpenFile extends ReadableFile {
   /** Writes all of `bytes`. A failed write may have written some of them. */
@@ -54,6 +69,8 @@ export interface OpenFile extends ReadableFile {
   truncate(length: number): Promise<void>;
   /** Makes the content and size durable. */
   sync(): Promise<void>;
+  /** The same operations for a process that is exiting. A pending `write` may still follow them. */
+  readonly blocking: BlockingFile;
   /** Checks whether the file has been removed or replaced since it was opened. */
   isRemoved(): boolean;
   close(): Promise<void>;
@@ -100,6 +117,18 @@ export function readableFile(file: { readonly fd: number }): ReadableFile {
   };
 }
 
+/** Returns synchronous write access to the file descriptor of `file`. */
+export function blockingFile(file: { readonly fd: number }): BlockingFile {
+  return {
+    write(offset, bytes) {
+      for (let done = 0; done < bytes.length;)
+        done += writeSync(file.fd, bytes, done, bytes.length - done, offset + done);
+    },
+    truncate: (length) => ftruncateSync(file.fd, length),
+    sync: () => fdatasyncSync(file.fd),
+  };
+}
+
 /**
  * Makes a file durable through its descriptor, because the `FileHandle` of Yarn Plug'n'Play does not
  * implement `sync()` and `datasync()`. The caller must keep the file open until this resolves.
@@ -130,8 +159,11 @@ function wrapHandle(handle: FileHandle): OpenFile {
       for (let done = 0; done < bytes.length;)
         done += (await handle.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;
     },
-    truncate: (length) => handle.truncate(length),
+    // In the thread pool, a truncation could overtake the blocking writes of an exiting process and
+    // destroy them. A journal truncates only once, after a crash.
+    truncate: async (length) => ftruncateSync(handle.fd, length),
     sync: () => syncFile(handle, fdatasync),
+    blocking: blockingFile(handle),
     isRemoved: () => fstatSync(handle.fd).nlink === 0,
     close: () => handle.close(),
   };

@@ -6,8 +6,9 @@
  */
 import { randomBytes } from "node:crypto";
 import { lookup } from "node:dns/promises";
-import type { Environment } from "../environment.ts";
+import type { Cancel, Environment } from "../environment.ts";
 import { REAL_TIME } from "./clock.ts";
+import { isExiting, onExit } from "./exit_hooks.ts";
 import { type FileSystem, NODE_FILE_SYSTEM } from "./file_system.ts";
 import { LookupQueue } from "./lookup_queue.ts";
 import { bindTcp, type TcpPort } from "./tcp_port.ts";
@@ -42,6 +43,8 @@ export interface Platform extends Environment {
   readonly fileSystem: FileSystem;
   /** Reports an error that has no caller or listener to receive it. */
   readonly warn: (error: Error) => void;
+  /** Calls a synchronous action when the process exits, unless a signal or power failure ends it. */
+  readonly onExit: (action: () => void) => Cancel;
 }
 
 /** The real operating system. Globals are read on each call, so fake timers work with it. */
@@ -58,9 +61,12 @@ export const NODE_PLATFORM: Platform = {
   ).lookup,
   fileSystem: NODE_FILE_SYSTEM,
   warn: emitWarning,
+  onExit,
 };
 
 function emitWarning(error: Error & { readonly code?: unknown }): void {
+  // Node prints a warning in the next tick, which an exiting process does not reach.
+  if (isExiting()) return console.error(`hearsay: ${error.message}`);
   try {
     process.emitWarning(error);
   } catch {

@@ -27,6 +27,8 @@ export class DiskJournal implements Journal {
 
   async flush(): Promise<void> {}
 
+  flushSync(): void {}
+
   async snapshot(records: Iterable<Uint8Array>): Promise<void> {
     this.#disk.write(this.#name, records);
   }

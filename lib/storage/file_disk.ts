@@ -4,20 +4,10 @@
  *
  * @module
  */
-import {
-  closeSync,
-  existsSync,
-  fdatasyncSync,
-  fsyncSync,
-  ftruncateSync,
-  openSync,
-  renameSync,
-  rmSync,
-  writeSync,
-} from "node:fs";
+import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { isError } from "../errors.ts";
-import { ignoreOnWindows, readableFile } from "../platform/file_system.ts";
+import { blockingFile, ignoreOnWindows, readableFile } from "../platform/file_system.ts";
 import { makeDirectories } from "../platform/make_directories.ts";
 import { UserError } from "../platform/user_error.ts";
 import { ancestorsOf, ignoreUnsyncable } from "./ancestors.ts";
@@ -25,7 +15,7 @@ import { asTexts, checkName } from "./disk.ts";
 import type { Disk, DiskRecord } from "./disk_contract.ts";
 import { StorageUnavailableError } from "./errors.ts";
 import { RecordFile } from "./record_file.ts";
-import { frameBodies, RecordWriter, type WriteStep } from "./record_writer.ts";
+import { executeSync, frameBodies, RecordWriter } from "./record_writer.ts";
 
 /**
  * Environment variable that holds a node's data directory. `hearsay test` sets it for each node and
@@ -59,7 +49,8 @@ export class FileDisk implements Disk {
       if (records.length === 0) return;
       const { file, writer } = this.#open.get(name) ?? this.#openAtEnd(name, path);
       // A single frame makes the append atomic.
-      for (const body of frameBodies(records, Infinity)) execute(file, writer.append(body));
+      for (const body of frameBodies(records, Infinity))
+        executeSync(blockingFile({ fd: file }), writer.append(body));
     });
   }
 
@@ -71,7 +62,7 @@ export class FileDisk implements Disk {
       const temporary = `${path}.new`;
       const file = openSync(temporary, "w");
       try {
-        execute(file, new RecordWriter().initialize(records));
+        executeSync(blockingFile({ fd: file }), new RecordWriter().initialize(records));
       } catch (error) {
         rmSync(temporary, { force: true });
         throw error;
@@ -143,19 +134,6 @@ export class FileDisk implements Disk {
   #pathOf(name: string): string {
     return join(this.#directory, checkName(name));
   }
-}
-
-function execute(file: number, steps: Iterable<WriteStep>): void {
-  for (const step of steps) {
-    if (step.kind === "write") writeAll(file, step.offset, step.bytes);
-    else if (step.kind === "truncate") ftruncateSync(file, step.length);
-    else fdatasyncSync(file);
-  }
-}
-
-function writeAll(file: number, offset: number, bytes: Uint8Array): void {
-  for (let done = 0; done < bytes.length;)
-    done += writeSync(file, bytes, done, bytes.length - done, offset + done);
 }
 
 function makeDurableDirectory(path: string): void {

@@ -10,7 +10,8 @@ import { FRAME_BYTES } from "./record_file.ts";
 interface Batch {
   readonly records: Uint8Array[];
   sizeBytes: number;
-  isSealed: boolean;
+  /** The encoded records. Once it is set, the batch takes no more. */
+  body?: Uint8Array;
 }
 
 export class FrameQueue {
@@ -24,29 +25,39 @@ export class FrameQueue {
   /** Queues a record, which must not be modified afterward. */
   push(record: Uint8Array): void {
     let batch = this.#batches.at(-1);
-    if (batch === undefined || batch.isSealed || batch.sizeBytes >= FRAME_BYTES)
-      this.#batches.push((batch = { records: [], sizeBytes: 0, isSealed: false }));
+    if (batch === undefined || batch.body !== undefined || batch.sizeBytes >= FRAME_BYTES)
+      this.#batches.push((batch = { records: [], sizeBytes: 0 }));
     const sizeBytes = numberBytes(record.length) + record.length;
     batch.records.push(record);
     batch.sizeBytes += sizeBytes;
     this.#sizeBytes += sizeBytes;
   }
 
+  /** Returns all queued bodies without removing them. */
+  peek(): Uint8Array[] {
+    return this.#batches.map(seal);
+  }
+
   /**
-   * Writes at least the records queued before the call. A body whose write fails stays unchanged at
-   * the front of the queue. Calls must not overlap.
+   * Yields the bodies of at least the records queued before the call, and removes each one when the
+   * caller asks for the next. A body whose write fails therefore stays unchanged at the front of the
+   * queue. Calls must not overlap.
    */
-  async drain(write: (body: Uint8Array) => Promise<void>): Promise<void> {
+  *drain(): Generator<Uint8Array, void> {
     for (let remainingBytes = this.sizeBytes; remainingBytes > 0;) {
       const batch = this.#batches[0]!;
       // Seal as late as possible, so that failed retries do not produce many small frames.
-      batch.isSealed = true;
-      const body = new ByteWriter(batch.sizeBytes);
-      for (const record of batch.records) body.bytes(record);
-      await write(body.view(0));
+      yield seal(batch);
       this.#batches.shift();
       this.#sizeBytes -= batch.sizeBytes;
       remainingBytes -= batch.sizeBytes;
     }
   }
+}
+
+function seal(batch: Batch): Uint8Array {
+  if (batch.body !== undefined) return batch.body;
+  const body = new ByteWriter(batch.sizeBytes);
+  for (const record of batch.records) body.bytes(record);
+  return (batch.body = body.view(0));
 }

@@ -85,6 +85,8 @@ class FileJournal implements Journal {
   #unwritten: FrameQueue | undefined = new FrameQueue();
   /** Records appended since the running snapshot started. */
   #sinceSnapshot: FrameQueue | undefined;
+  /** A complete snapshot whose rename over the file may take effect at any moment. */
+  #incoming: { readonly file: JournalFile; readonly unwritten: FrameQueue } | undefined;
   /** The most recent write error. */
   #error: unknown;
   #isFailing = false;
@@ -118,6 +120,17 @@ class FileJournal implements Journal {
     return this.#closing === undefined ? this.#scheduleWrite() : this.#rejectClosed();
   }
 
+  flushSync(): void {
+    // It is unknown which of the two files a restart will find, so both get the records.
+    const incoming = this.#incoming;
+    incoming?.file.appendSync(incoming.unwritten);
+    if (incoming !== undefined && this.#file.isReleased) return;
+    if (this.#unwritten === undefined) throw this.#error;
+    if (this.#unwritten.sizeBytes === 0) return;
+    this.#file.appendSync(this.#unwritten);
+    if (incoming === undefined) this.#file.checkNotRemoved();
+  }
+
   snapshot(records: Iterable<Uint8Array>): Promise<void> {
     if (this.#closing !== undefined) return this.#rejectClosed();
     this.#snapshot ??= markHandled(this.#replace(records));
@@ -149,7 +162,7 @@ class FileJournal implements Journal {
     if (this.#unwritten === undefined) throw this.#error;
     if (this.#unwritten.sizeBytes === 0 && !this.#isFailing) return;
     try {
-      await this.#unwritten.drain((body) => this.#file.append(body));
+      await this.#file.append(this.#unwritten);
       await this.#file.syncName();
       this.#isFailing = false;
     } catch (error) {
@@ -170,14 +183,17 @@ class FileJournal implements Journal {
   }
 
   async #switchTo(replacement: JournalFile, sinceSnapshot: FrameQueue): Promise<void> {
+    this.#incoming = { file: replacement, unwritten: sinceSnapshot };
     try {
       // These records may have been acknowledged, so they must be durable before the rename.
-      await sinceSnapshot.drain((body) => replacement.append(body));
+      await replacement.append(sinceSnapshot);
       await replacement.replace(this.#file);
     } catch (error) {
+      this.#incoming = undefined;
       await replacement.discard();
       throw error;
     }
+    this.#incoming = undefined;
     const previous = this.#file;
     this.#file = replacement;
     this.#unwritten = sinceSnapshot;

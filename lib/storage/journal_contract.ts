@@ -23,6 +23,11 @@ export interface Journal {
    */
   flush(): Promise<void>;
   /**
+   * Writes all previously appended records before it returns, for a process that is exiting. It may
+   * interrupt a flush, a snapshot or `close()`. Throws the system error if a write fails.
+   */
+  flushSync(): void;
+  /**
    * Atomically replaces all previously appended records. Appends may continue in the meantime.
    * `records` is consumed incrementally, so it must not change unless record order is irrelevant.
    * If a snapshot is already running, this only waits for it. A snapshot that fails on a full disk

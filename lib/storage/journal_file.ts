@@ -7,8 +7,9 @@ import { dirname } from "node:path";
 import { type FileSystem, hasErrorCode, type OpenFile } from "../platform/file_system.ts";
 import { syncAncestors } from "./ancestors.ts";
 import { StorageUnavailableError } from "./errors.ts";
+import type { FrameQueue } from "./frame_queue.ts";
 import { RecordFile } from "./record_file.ts";
-import { RecordWriter, type WriteStep } from "./record_writer.ts";
+import { executeSync, RecordWriter, type WriteStep } from "./record_writer.ts";
 
 export class JournalFile {
   readonly path: string;
@@ -63,13 +64,23 @@ export class JournalFile {
     }
   }
 
+  get isReleased(): boolean {
+    return this.#isReleased;
+  }
+
   records(): Iterable<Uint8Array> {
     return new RecordFile(this.path, this.#file).records();
   }
 
-  /** Appends a frame durably. After a failure, the next call must pass the same body. */
-  append(body: Uint8Array): Promise<void> {
-    return this.#execute(this.#writer.append(body));
+  /** Moves the queued frames to the file durably. After a failure, pass the same queue again. */
+  append(queue: FrameQueue): Promise<void> {
+    // A frame leaves the queue in the step that commits it, so `appendSync` never writes it twice.
+    return this.#execute(queue.drain().flatMap((body) => this.#writer.append(body)));
+  }
+
+  /** Writes the queued frames before it returns, even while `append` is writing the same queue. */
+  appendSync(queue: FrameQueue): void {
+    executeSync(this.#file.blocking, this.#writer.appendAhead(queue.peek()));
   }
 
   /** Writes `records` to a temporary file, which the caller must put in place or discard. */
@@ -100,12 +111,16 @@ export class JournalFile {
   /** Ensures that a restart will find this file under the journal's name. */
   async syncName(): Promise<void> {
     if (this.#isReleased) await this.#reopen();
-    // Writes to a removed file succeed, but the data is lost when the file is closed.
-    if (this.#file.isRemoved())
-      throw new StorageUnavailableError("cannot write journal: the file was removed");
+    this.checkNotRemoved();
     if (this.#isNameDurable) return;
     await this.#fileSystem.syncDirectory(dirname(this.path));
     this.#isNameDurable = true;
+  }
+
+  /** Writes to a removed file succeed, but the data is lost when the file is closed. */
+  checkNotRemoved(): void {
+    if (this.#file.isRemoved())
+      throw new StorageUnavailableError("cannot write journal: the file was removed");
   }
 
   /** Closes the file. Ignores errors, since every acknowledged write has been synced. */

@@ -31,13 +31,14 @@ const SIGNATURE = Buffer.from(MAGIC + VERSION);
 
 const LENGTH_BYTES = 8;
 const SLOT_BYTES = LENGTH_BYTES + 4;
-const FRAME_HEADER_BYTES = 8;
 
 /** Number of bytes to read at a time. A frame larger than this is still read in one call. */
 const CHUNK_BYTES = 2 ** 18;
 
 const RESYNC_ADVICE =
   "move the file aside and restart to resync from peers (if none is running, that can lose writes and undo deletes)";
+
+export const FRAME_HEADER_BYTES = 8;
 
 /** Offset of the first frame. */
 export const HEADER_BYTES = SIGNATURE.length + 2 * SLOT_BYTES;

@@ -5,6 +5,7 @@
  * @module
  */
 import { ByteWriter } from "../bytes.ts";
+import type { BlockingFile } from "../platform/file_system.ts";
 import { asBytes } from "./disk.ts";
 import type { DiskRecord } from "./disk_contract.ts";
 import {
@@ -13,6 +14,7 @@ import {
   encodeHeader,
   encodeSlot,
   FRAME_BYTES,
+  FRAME_HEADER_BYTES,
   HEADER_BYTES,
   slotOffset,
 } from "./record_file.ts";
@@ -25,6 +27,8 @@ export type WriteStep =
 
 export class RecordWriter {
   #state: CommitState;
+  /** The length of the file that {@linkcode appendAhead} has committed. */
+  #aheadLength = 0;
 
   /** @param state State of an existing file. For a new file, omit it and call `initialize`. */
   constructor(state: CommitState = { length: HEADER_BYTES, nextSlot: 0, torn: undefined }) {
@@ -49,24 +53,60 @@ export class RecordWriter {
    * pass the same body. It is then written again, because a failed fsync may discard dirty pages.
    */
   *append(body: Uint8Array): Generator<WriteStep, void> {
-    const { length, torn } = this.#state;
-    if (torn === "slot") yield* this.#commit(length);
-    if (torn === "tail") {
-      yield { kind: "truncate", length };
-      yield { kind: "sync" };
-      this.#state = { ...this.#state, torn: undefined };
-    }
+    yield* this.#repair();
+    const { length } = this.#state;
     const bytes = encodeFrame(body, length);
     yield { kind: "write", offset: length, bytes };
     yield { kind: "sync" };
     yield* this.#commit(length + bytes.length);
   }
 
+  /**
+   * Appends frames while the steps of an {@linkcode append} may be suspended, and its latest write
+   * may still take effect. That write does no harm: a frame gets the same bytes at the same offset
+   * here, and the commit uses the other slot.
+   *
+   * @param bodies The bodies that `append` has yet to commit, in order. It must still get them all
+   *   if it continues.
+   */
+  *appendAhead(bodies: readonly Uint8Array[]): Generator<WriteStep, void> {
+    // The repair of a slot must not change which slot a suspended repair or append writes next.
+    yield* new RecordWriter(this.#state).#repair();
+    if (this.#state.torn === "tail") this.#state = { ...this.#state, torn: undefined };
+    let { length } = this.#state;
+    for (const body of bodies) {
+      if (length >= this.#aheadLength)
+        yield { kind: "write", offset: length, bytes: encodeFrame(body, length) };
+      length += FRAME_HEADER_BYTES + body.length;
+    }
+    if (length <= this.#aheadLength) return;
+    yield { kind: "sync" };
+    yield* writeSlot(1 - this.#state.nextSlot, length);
+    this.#aheadLength = length;
+  }
+
+  /** Completes or removes what an interrupted append of an earlier process has left. */
+  *#repair(): Generator<WriteStep, void> {
+    const { length, torn } = this.#state;
+    if (torn === "slot") yield* this.#commit(length);
+    if (torn !== "tail") return;
+    yield { kind: "truncate", length };
+    yield { kind: "sync" };
+    this.#state = { ...this.#state, torn: undefined };
+  }
+
   *#commit(length: number): Generator<WriteStep, void> {
     const { nextSlot } = this.#state;
-    yield { kind: "write", offset: slotOffset(nextSlot), bytes: encodeSlot(length) };
-    yield { kind: "sync" };
+    yield* writeSlot(nextSlot, length);
     this.#state = { length, nextSlot: 1 - nextSlot, torn: undefined };
+  }
+}
+
+export function executeSync(file: BlockingFile, steps: Iterable<WriteStep>): void {
+  for (const step of steps) {
+    if (step.kind === "write") file.write(step.offset, step.bytes);
+    else if (step.kind === "truncate") file.truncate(step.length);
+    else file.sync();
   }
 }
 
@@ -83,4 +123,9 @@ export function* frameBodies(
     body.clear();
   }
   if (body.length > 0) yield body.finish();
+}
+
+function* writeSlot(index: number, length: number): Generator<WriteStep, void> {
+  yield { kind: "write", offset: slotOffset(index), bytes: encodeSlot(length) };
+  yield { kind: "sync" };
 }

@@ -23,7 +23,8 @@ import {
 export interface MeshOptions extends UdpOptions, MembershipOptions {
   /**
    * Directory in which to persist the state across restarts. Choose one that deployments do not
-   * replace. A crash can lose the changes of about the last second, unless `flush()` has covered them.
+   * replace. Writes survive `process.exit()` and uncaught exceptions. A signal without a handler or a
+   * power failure can lose those of about the last second, unless `flush()` has covered them.
    *
    * @default none (in memory only)
    */

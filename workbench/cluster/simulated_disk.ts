@@ -154,6 +154,11 @@ export class SimulatedDisk {
         this.#run(owner, path, () => this.#write(path, opened(), offset, bytes)),
       truncate: (length) => this.#run(owner, path, () => opened().truncate(length)),
       sync: () => this.#run(owner, path, () => opened().sync()),
+      blocking: {
+        write: (offset, bytes) => this.#write(path, opened(), offset, bytes),
+        truncate: (length) => opened().truncate(length),
+        sync: () => opened().sync(),
+      },
       isRemoved: () => this.#directories.files().every(([, other]) => other !== file),
       close: () => this.#schedule(owner, () => void owner.handles.delete(handle)),
     };

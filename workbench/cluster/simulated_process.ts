@@ -78,6 +78,8 @@ export class SimulatedProcess {
         this.warnings.push(error);
         warnings.push(error);
       },
+      // A process on this platform ends only by being killed.
+      onExit: () => () => {},
     };
   }
 
