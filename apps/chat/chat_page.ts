@@ -52,7 +52,7 @@ export async function serveChat(
     feed.clearHistory();
     feed.publish("chat", snapshot);
   };
-  const server = await serveLive({ ...options, feed, page: await page() });
+  const server = await serveLive({ ...options, feed, page: await page(), isPrivate: true });
   publish();
   const timer = setInterval(publish, REFRESH_MS);
   return {

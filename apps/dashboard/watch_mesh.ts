@@ -65,6 +65,8 @@ export async function watchMesh({
       ...listen,
       feed,
       page,
+      // The replay shows the names of keys, such as session IDs.
+      isPrivate: true,
       metrics: () => formatViewMetrics(view),
     });
     return { url: server.url, close: () => server.close().finally(stop) };

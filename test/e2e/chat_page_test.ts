@@ -30,7 +30,9 @@ describe("hearsay chat watch", requiresTerminal(), () => {
     try {
       await eventually(() => watching.stdout().includes("live at "));
       const { page, errors } = await openWatched(browser);
-      await page.goto(/live at (\S+)/.exec(watching.stdout())![1]!);
+      const url = /live at (\S+)/.exec(watching.stdout())![1]!;
+      expect(await fetch(new URL("events", url))).toMatchObject({ status: 403 });
+      await page.goto(url);
       const headerText = (): Promise<string | null> => page.textContent("#timelines thead");
       await eventually(async () => /aliceonline.*bobonline/.test((await headerText())!));
       for (const person of [alice, bob]) person.type("/faults loss 0.3 duplicate 0.2");

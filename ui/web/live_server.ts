@@ -31,6 +31,11 @@ export interface LiveServerOptions extends ListenOptions {
    */
   readonly host: string;
   /**
+   * Requires the token on loopback too, except for the metrics, because the page shows data that the
+   * machine's other users cannot read otherwise.
+   */
+  readonly isPrivate?: boolean;
+  /**
    * Executes a command from the page, or throws `UserError` to reject it. If omitted, commands are
    * disabled.
    */
@@ -43,21 +48,22 @@ const INVALID_TOKEN = "Missing or invalid access token";
 
 /** Starts the live server. @throws UserError if the address cannot be bound. */
 export async function serveLive(options: LiveServerOptions): Promise<PageServer> {
-  const { port, host } = options;
-  const token = isLoopback(host) ? undefined : randomBytes(16).toString("hex");
+  const { port, host, isPrivate = false } = options;
+  const token = isLoopback(host) && !isPrivate ? undefined : randomBytes(16).toString("hex");
   const listener = getRequestListener(createApp(options, token).fetch);
-  // A malicious site cannot know the access token, so a server that requires one allows any name.
-  const allowedHosts = options.allowedHosts ?? (token === undefined ? [] : ["*"]);
+  // A malicious site cannot know the access token, so a server that always requires it allows any name.
+  const allowedHosts = options.allowedHosts ?? (isLoopback(host) ? [] : ["*"]);
   const server = await servePages(listener, { port, host, allowedHosts });
   return token === undefined ? server : { ...server, url: `${server.url}?token=${token}` };
 }
 
 function createApp(
-  { feed, page, metrics, execute }: LiveServerOptions,
+  { feed, page, metrics, execute, host }: LiveServerOptions,
   token: string | undefined,
 ): Hono<{ Bindings: HttpBindings }> {
   const app = new Hono<{ Bindings: HttpBindings }>();
   app.use(async (c, next) => {
+    if (c.req.path === "/metrics" && isLoopback(host)) return next();
     if (token === undefined || constantTimeEqual(c.req.query("token") ?? "", token)) return next();
     return c.req.path === "/"
       ? c.html(renderErrorPage(INVALID_TOKEN, html`Open the URL that hearsay printed.`), 403)

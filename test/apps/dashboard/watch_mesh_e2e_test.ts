@@ -34,7 +34,9 @@ it("shows every node on a phone, exports its metrics, draws a partition, and wit
     expect(await page.locator("#nodes tbody th").count()).toBe(2);
     expect(await page.innerText("main")).not.toContain("robot");
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390);
-    const scrape = async (): Promise<string> => (await fetch(`${server.url}metrics`)).text();
+    expect(await fetch(new URL("events", server.url))).toMatchObject({ status: 403 });
+    const scrape = async (): Promise<string> =>
+      (await fetch(new URL("metrics", server.url))).text();
     await eventually(async () => (await scrape()).includes('\nhearsay_mesh_keys{node="b"} 1\n'));
     expect(await scrape()).not.toMatch(/^hearsay_(?!mesh_)/m);
     b.partition(["a"]);
