@@ -83,4 +83,4 @@ export {
   StorageUnavailableError,
   StorageVersionError,
 } from "../lib/storage/errors.ts";
-export { KeyRequiredError } from "./transport/datagrams/datagram_transport.ts";
+export { KeyRequiredError, UserKeyError } from "./transport/datagrams/initial_keys.ts";

@@ -3,11 +3,8 @@
  *
  * @module
  */
-import { randomBytes } from "node:crypto";
 import { Command } from "commander";
-
-/** 256 bits, the key size of the cipher. */
-const ENTROPY_BYTES = 32;
+import { generateSecret } from "../../lib/platform/user_key.ts";
 
 export function keygenCommand(): Command {
   return new Command("keygen")
@@ -15,7 +12,6 @@ export function keygenCommand(): Command {
     .description("Print a random encryption key for --key-file or the library's keys option.")
     .addHelpText("after", "\nExamples:\n  (umask 077; hearsay mesh keygen > cluster.key)")
     .action(() => {
-      // Hexadecimal needs no quoting in a shell or a URL.
-      process.stdout.write(`${randomBytes(ENTROPY_BYTES).toString("hex")}\n`);
+      process.stdout.write(`${generateSecret()}\n`);
     });
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import { listenExitCode, usageError, UserError } from "../../lib/platform/user_error.ts";
-import { KeyRequiredError } from "../../mesh/transport/datagrams/datagram_transport.ts";
+import { KeyRequiredError } from "../../mesh/transport/datagrams/initial_keys.ts";
 import { withFlagNames } from "./mesh_logger.ts";
 
 /**

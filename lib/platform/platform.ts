@@ -13,6 +13,7 @@ import { type FileSystem, NODE_FILE_SYSTEM } from "./file_system.ts";
 import { LookupQueue } from "./lookup_queue.ts";
 import { bindTcp, type TcpPort } from "./tcp_port.ts";
 import { bindUdp, type UdpSocket } from "./udp_socket.ts";
+import { loadUserKey, type UserKey } from "./user_key.ts";
 
 /** Clocks, randomness, network and disk of one process. `nowMs` is monotonic. */
 export interface Platform extends Environment {
@@ -41,6 +42,8 @@ export interface Platform extends Environment {
   readonly lookup: (host: string, signal?: AbortSignal) => Promise<readonly string[]>;
   /** Storage for journals. */
   readonly fileSystem: FileSystem;
+  /** Returns the key for nodes on loopback that are given none. */
+  readonly userKey: () => UserKey;
   /** Reports an error that has no caller or listener to receive it. */
   readonly warn: (error: Error) => void;
   /** Calls a synchronous action when the process exits, unless a signal or power failure ends it. */
@@ -60,6 +63,7 @@ export const NODE_PLATFORM: Platform = {
     REAL_TIME.nowMs,
   ).lookup,
   fileSystem: NODE_FILE_SYSTEM,
+  userKey: loadUserKey,
   warn: emitWarning,
   onExit,
 };

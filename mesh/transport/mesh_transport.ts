@@ -145,10 +145,10 @@ export interface UdpOptions {
    * random bytes or a passphrase of at least 12 characters. Required for non-loopback addresses.
    * Rotate them with {@linkcode Mesh.keyring}.
    *
-   * @default []
+   * @default on loopback, a random key in the user's configuration directory
    */
   readonly keys?: readonly ClusterSecret[];
-  /** Allows listening on a non-loopback address without encryption. @default false */
+  /** Without `keys`, turns off encryption and lets anyone join, on any address. @default false */
   readonly insecure?: boolean;
   /** Retransmission timeouts and retry limit. */
   readonly retry?: RetryOptions;

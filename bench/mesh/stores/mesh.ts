@@ -1,5 +1,5 @@
 /**
- * The mesh with its default options, used through the public API.
+ * The mesh, used through the public API. Like Yjs and Redis here, it encrypts only on request.
  *
  * @module
  */
@@ -21,7 +21,7 @@ export const openMesh: OpenStore = async ({ id, seed, dir, isEncrypted, isUdpOnl
     id,
     peers: seed === undefined ? [] : [seed],
     ...(dir !== undefined && { dir }),
-    ...(isEncrypted && { keys: [CLUSTER_KEY] }),
+    ...(isEncrypted ? { keys: [CLUSTER_KEY] } : { insecure: true }),
     // The faults apply only to datagrams, so TCP would bypass them.
     tcp: !isUdpOnly && faults === undefined,
     ...(faults && { platform: faultyPlatform(faults, (source) => blocked.includes(source)) }),

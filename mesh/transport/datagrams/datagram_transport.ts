@@ -10,7 +10,6 @@ import { newGeneration } from "../../../lib/generation.ts";
 import { InvalidValueError } from "../../../lib/errors.ts";
 import { NODE_PLATFORM, type Platform } from "../../../lib/platform/platform.ts";
 import type { TcpSocket } from "../../../lib/platform/tcp_port.ts";
-import { UserError } from "../../../lib/platform/user_error.ts";
 import {
   MESSAGE_BYTES_MAX,
   messageTooLargeError,
@@ -27,6 +26,7 @@ import {
 } from "./address_records.ts";
 import { Endpoint, type PeerInfo } from "./endpoint.ts";
 import { GENERATION_BYTES_MAX } from "./hello.ts";
+import { initialKeys } from "./initial_keys.ts";
 import { type ClusterSecret, Keyring } from "./keyring.ts";
 import type { TransportStats } from "./stats.ts";
 import type { Link } from "./link.ts";
@@ -91,12 +91,12 @@ export interface DatagramTransportOptions {
    * Encryption keys shared by all nodes. The first key encrypts, and all keys decrypt. Each is 32
    * random bytes or a passphrase of at least 12 characters.
    *
-   * @default [] (no encryption)
+   * @default on loopback, a random key in the user's configuration directory
    */
   readonly keys?: readonly ClusterSecret[];
   /** Cluster name. Nodes with different names refuse to connect. @default "hearsay" */
   readonly cluster?: string;
-  /** Allows listening on a non-loopback address without encryption. @default false */
+  /** Without `keys`, turns off encryption and lets anyone connect, on any address. @default false */
   readonly insecure?: boolean;
   /** Retransmission timeouts and retry limit. */
   readonly retry?: RetryOptions;
@@ -130,6 +130,7 @@ export class DatagramTransport implements Transport {
   readonly keyring: Keyring;
   /** Always true, because lost datagrams are retransmitted. */
   readonly isReliable: boolean = true;
+  readonly #keyNote: string | undefined;
   readonly #platform: Platform;
   readonly #carrier: DatagramMedium;
   readonly #medium: Transport;
@@ -146,9 +147,10 @@ export class DatagramTransport implements Transport {
    * @throws InvalidValueError if a key has an invalid length.
    * @throws KeyRequiredError if the address is not loopback and neither `keys` nor `insecure` is
    *   set.
+   * @throws UserKeyError if the user's key is needed, and its file is corrupt or not private.
    */
   constructor(carrier: DatagramMedium, options: DatagramTransportOptions = {}) {
-    const { retry, insecure = false, through, platform = NODE_PLATFORM } = options;
+    const { retry, through, platform = NODE_PLATFORM } = options;
     this.#platform = platform;
     this.self = carrier.self;
     this.generation =
@@ -162,12 +164,9 @@ export class DatagramTransport implements Transport {
       throw new InvalidValueError(
         `generation must be at most ${GENERATION_BYTES_MAX} bytes, got ${generationBytes}`,
       );
-    this.keyring = new Keyring(options.keys);
-    if (!carrier.isLocal && !this.keyring.first.isEncrypted && !insecure) {
-      throw new KeyRequiredError(
-        `cannot listen on non-loopback address ${carrier.address} without encryption: set a cluster key or pass "insecure: true"`,
-      );
-    }
+    const { keys, note } = initialKeys(options, carrier, platform);
+    this.keyring = new Keyring(keys);
+    this.#keyNote = note;
     this.#carrier = carrier;
     this.#medium = through?.(carrier) ?? carrier;
     this.#endpoint = new Endpoint({
@@ -360,7 +359,10 @@ export class DatagramTransport implements Transport {
 
   /** Notifies the listeners added with {@linkcode onRejected}. */
   protected reportRejection(rejection: Rejection): void {
-    for (const listener of this.#rejectionListeners) listener(rejection);
+    const isAboutKeys = rejection.reason === "key" || rejection.reason === "encryption";
+    const detail = isAboutKeys ? this.#keyNote : undefined;
+    for (const listener of this.#rejectionListeners)
+      listener(detail === undefined ? rejection : { ...rejection, detail });
   }
 
   #resolve(address: string, use: (resolved: string) => void): void {
@@ -381,13 +383,4 @@ export class DatagramTransport implements Transport {
     this.#endpoint.close();
     await this.#medium.close();
   }
-}
-
-/**
- * Thrown when a transport is given a non-loopback address and neither `keys` nor `insecure` is set.
- */
-export class KeyRequiredError extends UserError {
-  override readonly name = "KeyRequiredError";
-  /** Stable identifier of this error. */
-  readonly code = "ERR_KEY_REQUIRED";
 }

@@ -115,7 +115,8 @@ export class Keyring {
   }
 }
 
-function bytesOf(key: ClusterSecret): Uint8Array {
+/** @throws InvalidValueError if the key has an invalid length. */
+export function bytesOf(key: ClusterSecret): Uint8Array {
   if (typeof key !== "string") {
     if (key.length === KEY_BYTES) return key;
     throw new InvalidValueError(`cluster key must be ${KEY_BYTES} bytes, got ${key.length}`);

@@ -12,8 +12,7 @@
  * - `cluster`: the cluster names differ.
  * - `version`: the wire protocol versions differ.
  * - `identity`: another node responds at a member's address.
- * - `access`: an HTTP peer does not accept the request's host name or source address, or a proxy
- *   denies access.
+ * - `access`: an HTTP peer does not accept the request's host name, or a proxy denies access.
  * - `tls`: only one side uses TLS, its handshake failed, or the peer's certificate is not trusted.
  * - `http`: the HTTP request failed for another reason.
  */

@@ -30,7 +30,7 @@ import { coversBody, gossipHeaders, SIGNATURE_HEADER } from "./signature.ts";
 export { CONTENT_TYPE } from "./body.ts";
 export { connectHostOf, urlOf } from "./gossip_url.ts";
 export type { PeerInfo } from "../datagrams/endpoint.ts";
-export { KeyRequiredError } from "../datagrams/datagram_transport.ts";
+export { KeyRequiredError, UserKeyError } from "../datagrams/initial_keys.ts";
 export { InvalidTypeError, InvalidValueError } from "../../../lib/errors.ts";
 export { TransportClosedError } from "../../../lib/transport/transport.ts";
 
@@ -63,7 +63,7 @@ export interface HttpTransportOptions extends DatagramTransportOptions {
    * Names to accept in the Host header besides IP addresses, `localhost` and the advertised name.
    * `.example.com` includes subdomains, and `*` allows any name.
    *
-   * @default [] without keys; ["*"] with keys, because a web page cannot sign requests
+   * @default ["*"], because a web page cannot sign requests; [] if `insecure` turns signing off
    */
   readonly allowedHosts?: readonly string[];
 }
@@ -81,7 +81,7 @@ interface GossipResponse {
 
 /**
  * A transport over HTTP. The server must route requests for the transport's path to `listener` or
- * `handle`. Without `keys` or `insecure`, it accepts only direct requests from this machine.
+ * `handle`. Without `keys` or `insecure`, it accepts only this user's nodes on this machine.
  *
  * @example
  * ```ts
@@ -126,10 +126,11 @@ export class HttpTransport extends DatagramTransport {
    * @throws InvalidValueError if an option is unknown, or the ID, address or a key is invalid.
    * @throws KeyRequiredError if the address is not loopback and neither `keys` nor `insecure` is
    *   set.
+   * @throws UserKeyError if the user's key is needed, and its file is corrupt or not private.
    */
   constructor(options: HttpTransportOptions) {
     checkOptions(options);
-    const { self, address, ca, platform, retry, allowedHosts, insecure = false } = options;
+    const { self, address, ca, platform, retry, allowedHosts } = options;
     const currentUrl = followUrl(address);
     const client = new GossipClient({
       get address() {
@@ -147,14 +148,13 @@ export class HttpTransport extends DatagramTransport {
     this.#medium = medium;
     const names = allowedHosts ?? (this.keyring.first.isEncrypted ? ["*"] : []);
     const hostCheck = new HostCheck(connectHostOf(this.address), names);
-    this.#admission = new RequestAdmission(this.keyring, hostCheck, insecure);
+    this.#admission = new RequestAdmission(this.keyring, hostCheck);
   }
 
   /**
    * Handles a gossip request on a server that uses the Fetch API, such as Hono.
    *
-   * @param remoteAddress The caller's IP address, taken from the socket and never from a header.
-   *   Without `keys` or `insecure`, the request is refused if it is omitted.
+   * @param remoteAddress The caller's IP address, which the log shows if the request is refused.
    */
   async handle(request: Request, remoteAddress?: string): Promise<Response> {
     const { status, headers, body } = await this.#respond({
@@ -198,7 +198,6 @@ export class HttpTransport extends DatagramTransport {
     const { status, headers, body } = await this.#respond({
       method: request.method,
       remoteAddress: request.socket.remoteAddress,
-      httpVersion: request.httpVersion,
       header: (name) => request.headers[name]?.toString(),
       chunks: request.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>,
     });

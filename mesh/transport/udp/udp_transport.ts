@@ -1,5 +1,5 @@
 /**
- * Reliable, unordered and optionally encrypted messaging over UDP.
+ * Reliable, unordered and encrypted messaging over UDP.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import { resolveAdvertised } from "./udp_address.ts";
 
 export type { DatagramTransport } from "../datagrams/datagram_transport.ts";
 export type { PeerInfo } from "../datagrams/endpoint.ts";
-export { KeyRequiredError } from "../datagrams/datagram_transport.ts";
+export { KeyRequiredError, UserKeyError } from "../datagrams/initial_keys.ts";
 export { InvalidValueError } from "../../../lib/errors.ts";
 export { TransportClosedError } from "../../../lib/transport/transport.ts";
 
@@ -59,6 +59,7 @@ const BIND_ERROR_HINTS: Readonly<Record<string, string>> = {
  *
  * @throws InvalidValueError if the ID, `advertise` or a key is invalid.
  * @throws KeyRequiredError if `host` is not loopback and neither `keys` nor `insecure` is set.
+ * @throws UserKeyError if the user's key is needed, and its file is corrupt or not private.
  * @throws Error with a system code such as `EADDRINUSE` if the socket cannot be bound.
  *
  * @example

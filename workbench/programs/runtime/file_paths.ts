@@ -7,6 +7,7 @@ import fs from "node:fs";
 import { dirname as systemDirname, resolve } from "node:path";
 import { dirname, join, relative } from "node:path/posix";
 import { InvalidValueError } from "../../../lib/errors.ts";
+import { userKeyDirectory } from "../../../lib/platform/user_key.ts";
 import {
   diskPath,
   type SimulatedDirectories,
@@ -77,6 +78,10 @@ export function kindOf(
   // This covers initial files, and the ancestors of the data directory, which can be synced.
   const isShadowed = entry === "directory" && roots.length > 0 && !contains(path, dataDirectory);
   if (!isWrite && entry !== undefined && !isShadowed) return "simulated";
+  // A mesh without keys creates the user's key, and the directories that lead to it.
+  const keys = diskPath(userKeyDirectory());
+  if (contains(keys, path) || (isWrite && entry === undefined && contains(path, keys)))
+    return "simulated";
   if (roots.length > 0) return isWrite ? "refused" : "real";
   if (isTemporary(process, tree, path, isWrite)) return "simulated";
   if (isWrite) return "refused";

@@ -30,22 +30,22 @@ function request(keys: Uint8Array[] = [], changed = {}, body = BODY): Request {
   });
 }
 
-test.each([
-  ["127.0.0.1", {}, 200],
-  ["::ffff:127.0.0.1", {}, 200],
-  ["::1", {}, 200],
-  ["10.9.0.2", {}, 403],
-  ["::ffff:10.9.0.2", {}, 403],
-  [undefined, {}, 403],
-  ["127.0.0.1", { "x-forwarded-for": "127.0.0.1" }, 403],
-  ["127.0.0.1", { origin: "https://evil.example" }, 403],
-  ["127.0.0.1", { host: "evil.example:8081" }, 403],
-  ["127.0.0.1", { "hearsay-address": "127.evil.example:80" }, 403],
-  ["127.0.0.1", { "hearsay-address": "localhost:80#169.254.169.254" }, 403],
-  ["127.0.0.1", { "hearsay-address": `localhost:80/${"<".repeat(90)}` }, 400],
-])("without keys, answers %s with headers %j with %i", async (source, headers, status) => {
+test("without keys, accepts only requests that are signed with the user's key", async () => {
   const transport = await open();
-  expect(await transport.handle(request([], headers), source)).toMatchObject({ status });
+  const headers = gossipHeaders((await open()).keyring.all, "http://127.0.0.1:9/gossip", BODY);
+  expect(await transport.handle(request([], headers))).toMatchObject({ status: 200 });
+  for (const stranger of [request(), request([KEY])])
+    expect(await transport.handle(stranger, "127.0.0.1")).toMatchObject({ status: 403 });
+});
+
+test.each([
+  [{}, 200],
+  [{ origin: "https://evil.example" }, 403],
+  [{ host: "evil.example:8081" }, 403],
+  [{ "hearsay-address": `localhost:80/${"<".repeat(90)}` }, 400],
+])("with insecure, answers the headers %j with %i", async (headers, status) => {
+  const transport = await open({ insecure: true });
+  expect(await transport.handle(request([], headers), "127.0.0.1")).toMatchObject({ status });
 });
 
 test("with insecure, accepts other machines under an allowed name", async () => {
