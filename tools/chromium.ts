@@ -50,9 +50,12 @@ export interface LaunchedBrowser {
   readonly options: LaunchOptions;
 }
 
-/** Launches a browser. The caller must close it. */
-export async function startChromium(): Promise<Browser> {
-  return (await launchFirstWorking(process.env, CACHE_DIR)).browser;
+/** Launches a browser, with any further command-line arguments. The caller must close it. */
+export async function startChromium(args: readonly string[] = []): Promise<Browser> {
+  const { browser, options } = await launchFirstWorking(process.env, CACHE_DIR);
+  if (args.length === 0) return browser;
+  await browser.close();
+  return chromium.launch({ ...options, args: [...(options.args ?? []), ...args] });
 }
 
 /**

@@ -47,13 +47,6 @@ export interface ApiDependencies {
 
 export interface ApiOptions {
   /**
-   * Whether clients may update scores with `GET /update`, for compatibility with the reference
-   * server.
-   *
-   * @default true
-   */
-  readonly getUpdates?: boolean;
-  /**
    * Maximum number of players. Once it is reached, this node rejects new players.
    *
    * @default 1,000,000
@@ -92,8 +85,8 @@ type Api = ApiDependencies & Required<ApiOptions>;
 
 /** Creates the HTTP application of a scores node. */
 export function scoresApi(dependencies: ApiDependencies, options: ApiOptions = {}): Hono {
-  const { getUpdates = true, playersMax = 1_000_000, gossipDisabledReason } = options;
-  const api: Api = { ...dependencies, getUpdates, playersMax, gossipDisabledReason };
+  const { playersMax = 1_000_000, gossipDisabledReason } = options;
+  const api: Api = { ...dependencies, playersMax, gossipDisabledReason };
   const app = new Hono();
   addUpdateRoutes(app, api);
   addGossipRoutes(app, api);
@@ -107,7 +100,7 @@ export function scoresApi(dependencies: ApiDependencies, options: ApiOptions = {
 
 /** Adds `/update`, which submits a score. */
 function addUpdateRoutes(app: Hono, api: Api): void {
-  const { board, guard, getUpdates } = api;
+  const { board, guard } = api;
   const update = (c: Context, body: BodyFields): Response | Promise<Response> => {
     const { id, score } = parseSubmission(c, body);
     board.write(admit(api, id), score);
@@ -122,8 +115,8 @@ function addUpdateRoutes(app: Hono, api: Api): void {
     });
   });
   app.get("/update", (c) => {
-    if (!getUpdates || c.req.method !== "GET")
-      throw new HttpError(405, "this node accepts score updates only via POST");
+    // Hono also routes HEAD requests to this handler.
+    if (c.req.method !== "GET") throw new HttpError(405, "method not allowed; use GET or POST");
     guard.check(c);
     return update(c, []);
   });

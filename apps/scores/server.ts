@@ -16,16 +16,18 @@ import { Mesh, type MeshLogger } from "../../mesh/mod.ts";
 import { HOST_NOT_ALLOWED, HostCheck, isLoopback } from "../../lib/platform/host_check.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { followReachableHost, isWildcard } from "../../lib/platform/reachable_host.ts";
-import { listenExitCode, UserError } from "../../lib/platform/user_error.ts";
+import { listenExitCode, usageError, UserError } from "../../lib/platform/user_error.ts";
 import { connectHostOf, CONTENT_TYPE, urlOf } from "../../mesh/transport/http/http_transport.ts";
 import type { Transport } from "../../lib/transport/transport.ts";
 import { Connections } from "./connections.ts";
 import { handleCors } from "./cors.ts";
+import { respondMalformed } from "./malformed_request.ts";
 import { ProbingHttpTransport } from "./probing_transport.ts";
 import { gossipDisabledReasonOf, ScoresService, type ScoresServiceOptions } from "./service.ts";
 import { warnOnConfigMismatch } from "./config_mismatch.ts";
+import { READ_ONLY } from "./write_guard.ts";
 
-export interface ScoresOptions extends ScoresServiceOptions {
+export interface ScoresOptions extends Omit<ScoresServiceOptions, "isReadOnly"> {
   /** Unique node name. @default derived from the hostname and the advertised address */
   readonly id?: string;
   /** Address to listen on; empty for all interfaces. */
@@ -42,6 +44,13 @@ export interface ScoresOptions extends ScoresServiceOptions {
   readonly allowedHosts?: readonly string[];
   /** Receives the mesh's log events, such as the reason why a seed cannot be joined. */
   readonly logger?: MeshLogger;
+  /**
+   * Lets every client write without a token, even on an address that other machines can reach.
+   * Without `keys`, anyone can also join the cluster.
+   *
+   * @default false
+   */
+  readonly insecure?: boolean;
   /** Number of nodes that a cold start needs. @default every seed must respond */
   readonly bootstrapExpect?: number;
   /** Anti-entropy interval in milliseconds. */
@@ -91,16 +100,21 @@ export class ScoresServer {
     server.on("request", (request, response) => {
       if (!handleCors(options.cors ?? [], request, response)) this.#listener(request, response);
     });
+    server.on("clientError", respondMalformed);
     this.#started = this.#start(id);
   }
 
   /**
    * Starts a node.
    *
-   * @throws UserError if the address is unavailable or an option is invalid.
+   * @throws UserError if the address is unavailable or needs a key, or an option is invalid.
    */
   static async open(options: ScoresOptions): Promise<ScoresServer> {
-    const { host, tls } = options;
+    const { host, advertise, keys = [], tls } = options;
+    if (isExposedWithoutToken(options) && keys.length === 0)
+      throw usageError(
+        `cannot serve on ${isLoopback(host) ? advertise : `${host}:${options.port}`} without --token-file or --key-file: the address is reachable from other machines; to let anyone change the scores, pass --insecure`,
+      );
     const server = tls === undefined ? createServer() : secureServer(tls);
     const port = await listen(server, host, options.port);
     const currentUrl = followAdvertisedUrl(port, options);
@@ -153,7 +167,9 @@ export class ScoresServer {
     mesh.joined().then(stopProbing, stopProbing);
     mesh.on("nameConflict", () => (this.#started = this.#rename()));
     if (warn !== undefined) warnOnConfigMismatch(mesh, this.#options.merge ?? "last", warn);
-    const service = new ScoresService(mesh, transport.address, this.#options);
+    const isReadOnly = isExposedWithoutToken(this.#options);
+    if (isReadOnly) warn?.(READ_ONLY);
+    const service = new ScoresService(mesh, transport.address, { ...this.#options, isReadOnly });
     this.#parts = { mesh, service };
     const serveClient = getRequestListener(service.fetch);
     const hostCheck = new HostCheck(host, hostNamesOf(this.url, this.#options));
@@ -244,7 +260,7 @@ function createTransport(
   options: ScoresOptions,
 ): ProbingHttpTransport {
   const url = currentUrl();
-  const { host, advertise, cluster, tls, through } = options;
+  const { host, advertise, cluster, tls, through, insecure = false } = options;
   const followsMachine = advertise === undefined && (host === "" || isWildcard(host));
   const keys = clusterKeysOf(options);
   return new ProbingHttpTransport({
@@ -252,14 +268,20 @@ function createTransport(
     address: followsMachine ? currentUrl : url,
     keys,
     allowsJsonPeers: gossipDisabledReasonOf(options) === undefined,
-    // Without a token or key, every client of an exposed node can already write through the API.
-    insecure: !isLoopback(host) || !isLoopback(connectHostOf(url)),
+    insecure,
     ...(keys.length === 0 && { allowedHosts: hostNamesOf(url, options) }),
     ...(cluster !== undefined && { cluster }),
     ...(through && { through }),
     // Trust the local certificate so that nodes can share a self-signed one.
     ...(tls && { ca: [...rootCertificates, tls.cert].join("\n") }),
   });
+}
+
+/** Returns whether other machines can reach the node, and nothing says who among them may write. */
+function isExposedWithoutToken({ host, advertise, token, insecure }: ScoresOptions): boolean {
+  if (token !== undefined || insecure) return false;
+  const advertised = advertise === undefined ? host : connectHostOf(urlOf(advertise));
+  return !isLoopback(host) || !isLoopback(advertised);
 }
 
 /** Derives a key from the token if none is set, because any mesh member can change scores. */

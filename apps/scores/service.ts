@@ -26,7 +26,7 @@ export interface ScoresServiceOptions
   readonly merge?: ScoreRule;
   /** Directory in which to persist scores. If omitted, scores are kept in memory. */
   readonly dir?: string;
-  /** Cluster encryption keys. @default a key derived from `token`, or no encryption */
+  /** Cluster encryption keys. @default a key derived from `token`, or else the user's key */
   readonly keys?: readonly string[];
   /**
    * Receives one-line warnings about disk failures, name conflicts and configuration mismatches.

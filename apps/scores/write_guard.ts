@@ -7,16 +7,22 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import type { HttpBindings } from "@hono/node-server";
 import type { Context } from "hono";
 import { HttpError } from "./requests.ts";
-import { isCrossSite } from "../../lib/platform/cross_site.ts";
+import { isCrossSite, mayBeForgedGet } from "../../lib/platform/cross_site.ts";
 
 export interface WriteGuardOptions {
   /** Bearer token required for writes. @default no authentication */
   readonly token?: string;
+  /** Whether to refuse every write. @default false */
+  readonly isReadOnly?: boolean;
   /** Other origins whose pages may use the API, such as `https://game.example`. @default none */
   readonly cors?: readonly string[];
   /** Maximum writes per second per client address. @default no limit */
   readonly writesPerSecond?: number;
 }
+
+/** The reason why a node refuses every write. */
+export const READ_ONLY =
+  "this node is read-only, because other machines can reach it and it has no token: set --token-file, or pass --insecure to let anyone write";
 
 /**
  * Maximum number of client addresses that the rate limiter tracks in any one second. Additional
@@ -26,6 +32,7 @@ const ADDRESSES_MAX = 10_000;
 
 export class WriteGuard {
   readonly #token: Buffer | undefined;
+  readonly #isReadOnly: boolean;
   readonly #allowedOrigins: readonly string[];
   readonly #writesPerSecond: number;
   /** Write counts in the current second, by client address. */
@@ -33,7 +40,9 @@ export class WriteGuard {
   #second = 0;
   #isClosed = false;
 
-  constructor({ token, cors = [], writesPerSecond = Infinity }: WriteGuardOptions) {
+  constructor(options: WriteGuardOptions) {
+    const { token, isReadOnly = false, cors = [], writesPerSecond = Infinity } = options;
+    this.#isReadOnly = isReadOnly;
     this.#token = token === undefined ? undefined : digestOf(token);
     this.#allowedOrigins = cors;
     this.#writesPerSecond = writesPerSecond;
@@ -42,11 +51,19 @@ export class WriteGuard {
   /** Authorizes a write. @throws HttpError if the write is not allowed. */
   check(c: Context): void {
     this.checkOpen();
+    if (this.#isReadOnly) throw new HttpError(403, READ_ONLY);
     const { headers } = (c.env as HttpBindings).incoming;
-    if (isCrossSite(headers) && !this.#allowedOrigins.includes(headers.origin ?? ""))
+    const isListed = this.#allowedOrigins.includes(headers.origin ?? "");
+    if (isCrossSite(headers) && !isListed)
       throw new HttpError(
         403,
         "cross-site writes are not allowed unless --cors lists the origin; if your proxy rewrites the Host header, list the origin of the proxy",
+      );
+    // Another site cannot make a browser send the token.
+    if (c.req.method === "GET" && this.#token === undefined && mayBeForgedGet(headers))
+      throw new HttpError(
+        403,
+        "a browser cannot submit a score with GET, because another site may have sent it here; use POST, the form at /, or curl",
       );
     if (this.#token !== undefined) {
       const given = /^Bearer (.*)$/i.exec(headers.authorization ?? "")?.[1];

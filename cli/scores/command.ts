@@ -4,7 +4,6 @@
  * @module
  */
 import { Command, InvalidArgumentError, Option } from "commander";
-import { isLoopback } from "../../lib/platform/host_check.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { SCORE_RULES } from "../../apps/scores/core/shared_scores.ts";
 import { type ScoresOptions, ScoresServer } from "../../apps/scores/server.ts";
@@ -97,6 +96,12 @@ export function scoresCommand(): Command {
       ).env("HEARSAY_TOKEN_FILE"),
     )
     .addOption(keyFileOption())
+    .addOption(
+      new Option(
+        "--insecure",
+        "let anyone who can reach the node change scores and, without --key-file, join the cluster",
+      ).conflicts("tokenFile"),
+    )
     .addOption(new Option("--tls-cert <file>", "serve HTTPS with this certificate (PEM)"))
     .addOption(new Option("--tls-key <file>", "TLS private key (PEM)"))
     .addOption(allowedHostsOption())
@@ -107,12 +112,6 @@ export function scoresCommand(): Command {
       )
         .env("HEARSAY_CORS")
         .argParser(addOrigins),
-    )
-    .addOption(
-      new Option(
-        "--no-get-updates",
-        "accept score updates only in POST requests, not in GET requests",
-      ),
     )
     .addOption(
       new Option("--players-max <n>", "maximum number of players on the leaderboard")
@@ -135,7 +134,10 @@ Examples, each in its own terminal:
 Submit scores to one server and read them from the other:
   curl "http://localhost:8081/update?playerId=alice&score=100"
   curl "http://localhost:8081/update" -d playerId=bob -d score=90
-  curl "http://localhost:8082/state"`,
+  curl "http://localhost:8082/state"
+
+A non-loopback address requires --token-file. With only --key-file, a node on
+such an address is read-only.`,
     )
     .action(runServer);
 }
@@ -159,7 +161,6 @@ async function runServer(flags: Flags): Promise<void> {
         tls: { cert: readText(tlsCert, "certificate"), key: readText(tlsKey!, "key") },
       }),
     });
-    warnIfExposed(flags);
     process.stdout.write(`${server.mesh.id} listening on ${server.url}\n`);
     // A user who presses Ctrl-C does not want to wait for the connections of an open browser.
     if ((await interrupted.promise) === "SIGTERM") await server.drainClients();
@@ -179,14 +180,5 @@ function parseOrigin(text: string): string {
   if (url !== null && url.href === `${url.origin}/` && !text.includes("*")) return url.origin;
   throw new InvalidArgumentError(
     "Expected an origin such as http://localhost:3000, without a path or wildcard.",
-  );
-}
-
-/** Warns if the node listens on a non-loopback address without a token. */
-function warnIfExposed({ bind: { host, port }, tokenFile, keyFile }: Flags): void {
-  if (isLoopback(host) || tokenFile !== undefined) return;
-  const more = keyFile === undefined ? " and --key-file" : "";
-  printNotice(
-    `any client that can reach ${host}:${port} can change scores: set --token-file${more}`,
   );
 }

@@ -1,10 +1,6 @@
-/**
- * Tests that acknowledged scores survive SIGKILL and that the server warns when it listens on a
- * public address without authentication.
- */
+/** Tests that acknowledged scores survive SIGKILL. */
 import { expect, test } from "vitest";
 
-import { eventually } from "../support/eventually.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 import { runs } from "../support/runs.ts";
 import { freePorts } from "../support/free_ports.ts";
@@ -38,13 +34,4 @@ test(`loses no acknowledged score across ${KILLS} kills`, async () => {
     await node.finished;
   }
   expect(acknowledged.get("a")).toBeGreaterThanOrEqual(SCORES_PER_GENERATION * KILLS);
-});
-
-test("warns when listening on a public address without authentication", async () => {
-  const node = await startScores(["--bind", "0.0.0.0:0"]);
-  // The two pipes can be read in either order.
-  await eventually(() => node.stderr().includes("\n"));
-  expect(node.stderr()).toBe(
-    "hearsay: any client that can reach 0.0.0.0:0 can change scores: set --token-file and --key-file\n",
-  );
 });

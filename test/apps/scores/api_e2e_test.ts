@@ -165,9 +165,8 @@ test("rejects writes that are unauthenticated, cross-site or over the rate limit
   await eventually(async () => (await write({ authorization })).status === 429);
 });
 
-test("enforces the playersMax and getUpdates options", async () => {
-  const node = await openScores({ playersMax: 1, getUpdates: false });
-  expect(await send(node, "GET /update?playerId=a&score=1")).toMatchObject({ status: 405 });
+test("enforces the playersMax option", async () => {
+  const node = await openScores({ playersMax: 1 });
   expect(await send(node, "POST /update?playerId=a&score=1")).toMatchObject({ status: 200 });
   expect(await send(node, "POST /update?playerId=b&score=1")).toMatchObject({ status: 507 });
   expect(await send(node, "POST /update?playerId=a&score=2")).toMatchObject({ status: 200 });

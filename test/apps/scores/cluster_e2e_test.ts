@@ -137,7 +137,7 @@ test("requires the cluster key to join or gossip", async () => {
 
 test.each<[string, Partial<ScoresOptions>]>([
   ["the encryption keys differ", { token: "the token after rotation" }],
-  ["only one side has an encryption key", {}],
+  ["only one side has an encryption key", { insecure: true }],
   ["the cluster names differ", { token: "the token before rotation", cluster: "other" }],
 ])("a replica is not healthy, and says why, if %s", async (cause, options) => {
   const old = await openScores({ token: "the token before rotation" });
@@ -210,7 +210,7 @@ test(
     const seed = new NetworkNamespace();
     const late = new NetworkNamespace();
     const wait = { timeout: 60_000, interval: 500 };
-    const command = ["scores", "--bind", "0.0.0.0:8081"];
+    const command = ["scores", "--bind", "0.0.0.0:8081", "--insecure"];
     startHearsay(command, { launcher: seed.launcher });
     startHearsay([...command, "--peers", "10.0.0.1:8081"], { launcher: late.launcher });
     await expect.poll(() => fetchIn(seed, "/health"), wait).toContain('"status":"ok"');

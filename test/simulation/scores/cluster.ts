@@ -189,7 +189,7 @@ class ScoresCluster {
   async #startNode(node: string, seeds: readonly string[], hasDisk: boolean): Promise<void> {
     const peers = [...seeds, ...(this.#pushed ? [JSON_PEER] : [])].map((peer) => `${peer}:${PORT}`);
     const flags = `--id ${node} --bind 0.0.0.0:${PORT} --peers ${peers.join()} --merge ${this.#history.rule}`;
-    const args = ["scores", ...flags.split(" ")];
+    const args = ["scores", ...flags.split(" "), "--insecure"];
     if (hasDisk) args.push("--data-dir", "/data");
     // A key turns JSON gossip off, which `sum` does anyway.
     if (this.#history.rule === "sum") args.push("--key-file", KEY_FILE);
