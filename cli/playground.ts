@@ -9,7 +9,7 @@ import { basename, dirname, join } from "node:path";
 import { Command } from "commander";
 import { PACKAGE_ROOT, RUNS_FROM_SOURCE } from "../lib/platform/paths.ts";
 import { UserError } from "../lib/platform/user_error.ts";
-import { writeOutput } from "../lib/storage/write_output.ts";
+import { PAGE_OUTPUT, writeOutput } from "../lib/storage/write_output.ts";
 
 /** The playground's path from the root of a clone and of the package. */
 export const PLAYGROUND = "docs/playground.html";
@@ -42,7 +42,7 @@ async function build(file: string): Promise<void> {
       "cannot build the playground: the bundler is not installed; use the npm package, or a clone after npm run setup",
     );
   });
-  writeOutput(file, page, "the playground");
+  writeOutput(file, page, PAGE_OUTPUT, "the playground");
 }
 
 /** Opens a file without waiting for the result, because xdg-open may run until the browser exits. */

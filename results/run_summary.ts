@@ -230,7 +230,7 @@ function describeFile({ file, host, bytes }: SecretFile, hasRemoteRobots: boolea
 }
 
 function headlineOf({ facts, verdict }: RunOutcome, glyphs: Glyphs): TerminalLine {
-  // A graph that crashes have split is a result of the experiment, and nobody's mistake.
+  // A graph that crashes have split is an expected result, so it is not shown as a failure.
   const status =
     isGraphSplit(facts) && verdict.status === "failed" ? "inconclusive" : verdict.status;
   const mark = { passed: `${glyphs.good} `, failed: `${glyphs.bad} `, inconclusive: "" }[status];

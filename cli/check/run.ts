@@ -4,11 +4,10 @@
  * @module
  */
 import { Console } from "node:console";
-import { createReadStream } from "node:fs";
-import { stat } from "node:fs/promises";
-import { text } from "node:stream/consumers";
+import { mkdir } from "node:fs/promises";
+import { dirname } from "node:path";
 import { getHeapStatistics } from "node:v8";
-import { writeReplay } from "../../lib/simulation/replay_file.ts";
+import { checkOutputs, PAGE_OUTPUT, writeOutput } from "../../lib/storage/write_output.ts";
 import { printable, printableJson } from "../../ui/terminal/printable.ts";
 import type { Html } from "../../ui/web/html.ts";
 import { InvalidHistoryError, type Verdict, worst } from "../../workbench/checkers/history.ts";
@@ -76,8 +75,8 @@ export async function checkFiles(
   const options = await toOptions(flags);
   if (files.indexOf("-") !== files.lastIndexOf("-"))
     throw new UserError("standard input can be read only once", 2);
-  if (report !== undefined && (await holdsOtherData(report)))
-    throw new UserError(`--report would overwrite ${report}, which is not an HTML page`, 2);
+  if (report) await mkdir(dirname(report)).catch(() => {});
+  checkOutputs([[report, PAGE_OUTPUT]], [...files, flags.model]);
   const summaries: FileSummary[] = [];
   const sections: { valid: Verdict; html: Html }[] = [];
   for (const file of files) {
@@ -99,7 +98,7 @@ export async function checkFiles(
     const ordered = sections.toSorted(
       (a, b) => Number(a.valid !== false) - Number(b.valid !== false),
     );
-    await writeReport(
+    writeReport(
       report,
       renderReport(
         totals,
@@ -121,17 +120,9 @@ function printFile(result: CheckedFile): void {
   );
 }
 
-/** Returns whether a file exists and is not HTML, as when `--report *.edn` lacks its argument. */
-async function holdsOtherData(path: string): Promise<boolean> {
-  const found = await stat(path).catch(() => undefined);
-  if (found === undefined || !found.isFile() || found.size === 0) return false;
-  const start = await text(createReadStream(path, { end: 0 })).catch(() => "");
-  return start !== "<";
-}
-
-async function writeReport(path: string, page: string): Promise<void> {
+function writeReport(path: string, page: string): void {
   try {
-    await writeReplay(path, page, "report");
+    writeOutput(path, page, PAGE_OUTPUT, `the report ${path}`);
   } catch (error) {
     // Exit code 1 is reserved for invalid histories.
     throw new UserError((error as Error).message, 2);

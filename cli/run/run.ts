@@ -12,7 +12,7 @@ import {
   runRequirements,
 } from "../../coordinator/lifecycle/redis_requirements.ts";
 import { HEALTHY_MS, killEveryMsMin } from "../../coordinator/policy/restart_policy.ts";
-import { checkOutput } from "../../coordinator/results/run_directory.ts";
+import { secretOutput } from "../../coordinator/results/run_directory.ts";
 import { prepareRobotProgram } from "../../coordinator/host/robot_program.ts";
 import { upMetric } from "../../coordinator/page/metrics.ts";
 import type { RunOptions } from "../../coordinator/options.ts";
@@ -54,6 +54,8 @@ import { planRun, type LaunchOptions } from "../../coordinator/settings/plan.ts"
 import { addSettingOptions } from "../shared/setting_options.ts";
 import { variableOf } from "../variables.ts";
 import { resolve } from "node:path";
+import { inputFiles } from "../../coordinator/settings/files.ts";
+import { checkOutputs } from "../../lib/storage/write_output.ts";
 
 /**
  * How long to wait for Redis to accept connections. Redis may be starting in a container at the
@@ -222,7 +224,10 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const { robots } = options;
   const newDisplay = (): RunDisplay => createDisplay({ json, live });
   const startupDisplay = newDisplay();
-  if (options.out !== undefined) await checkOutput(options.out);
+  checkOutputs(
+    [[flags.out, secretOutput(options.secret, options.dir)]],
+    inputFiles(given, options.protocolSource),
+  );
   // The bundler works in other threads while Redis starts. The host waits for it to finish.
   if (options.hosted > 0) void prepareRobotProgram();
   let isReady = false;

@@ -6,6 +6,7 @@
 import type { SweepResult } from "../../lab/sweep/sweep.ts";
 import { formatThousands } from "../../lib/format.ts";
 import {
+  CURVE_COLUMNS,
   curveCsv,
   formatObserved,
   namesOf,
@@ -17,7 +18,7 @@ import { observationLines } from "../../results/observation_lines.ts";
 import { table } from "../../ui/terminal/table.ts";
 import { glyphsOf, hasColor, type Output } from "../../ui/terminal/terminal.ts";
 import { columnsOf, printNotice } from "../../ui/terminal/wrap.ts";
-import { writeOutput } from "../../lib/storage/write_output.ts";
+import { type OutputKind, writeOutput } from "../../lib/storage/write_output.ts";
 
 /** Returns a table with the curves of one run, or with the final values of several. */
 export function observedTable(
@@ -52,11 +53,16 @@ export function curveTable(
   return observationLines({ names, curve }, space).map((line) => renderLine(line, isColored));
 }
 
+export const CURVE_OUTPUT: OutputKind = {
+  name: "the curve of a run",
+  matches: (start) => start.startsWith(CURVE_COLUMNS.join()),
+};
+
 /** Writes the curve of a single run, as far as it has got. @throws UserError if that fails. */
 export function saveCurve({ tally, interrupted }: SweepResult<GossipTally>, path: string): void {
   const curve = interrupted?.curve ?? [];
   const observation = tally.totals.observation ?? { names: namesOf(curve), curve };
   if (observation.curve.length === 0)
     return printNotice(`note: ${path} was not written, as no round was observed`);
-  writeOutput(path, curveCsv(observation), `the curve ${path}`);
+  writeOutput(path, curveCsv(observation), CURVE_OUTPUT, `the curve ${path}`);
 }

@@ -81,7 +81,7 @@ export class DamageTally {
     else this.#untilMs = Math.min(this.#untilMs, atMs);
   }
 
-  /** @param reportedAtMs The last sign of life of the event's process. */
+  /** @param reportedAtMs The time of the latest earlier event from the same process. */
   apply(event: HearsayEvent, reportedAtMs = 0): void {
     const { kind, robot, host, cause, peers } = event;
     const atMs = event.atMs ?? 0;

@@ -4,17 +4,25 @@
  *
  * @module
  */
-import { createWriteStream, type WriteStream } from "node:fs";
-import { access, constants, mkdir, readdir, readFile, rename, rm, stat } from "node:fs/promises";
+import {
+  createWriteStream,
+  existsSync,
+  globSync,
+  readFileSync,
+  statSync,
+  type WriteStream,
+} from "node:fs";
+import { access, constants, mkdir, readdir, readFile, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { makeDirectories } from "../../lib/platform/make_directories.ts";
 import { removeTemporaryFiles, writeAtomically } from "../../lib/storage/write_atomically.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
-import { resultDirectory } from "../../robots/redis/result_directory.ts";
-import { UserError, type UserExitCode } from "../../lib/platform/user_error.ts";
+import { RESULT_FILE, resultDirectory } from "../../robots/redis/result_directory.ts";
+import { UserError } from "../../lib/platform/user_error.ts";
 import { curveCsv, type RunObservation } from "../../lib/gossip/observation.ts";
 import { decodeText } from "../../lib/platform/read_input.ts";
+import { notWritable, type OutputKind } from "../../lib/storage/write_output.ts";
 
 /** File options for the event log, because the evidence of an invariant violation quotes the secret. */
 const OWNER_ONLY = { mode: 0o600 };
@@ -150,27 +158,24 @@ export class RunDirectory {
 }
 
 /**
- * Checks in advance that the winner will be able to write `path`.
- *
- * @throws UserError (exit code 2) if it is not writable.
+ * Returns the kind of `run --out`. A secret has no format, so the file must equal this run's secret,
+ * or that of an earlier run in `dir`.
  */
-export async function checkOutput(path: string): Promise<void> {
-  try {
-    const existing = await stat(path).catch(() => undefined);
-    if (existing?.isDirectory()) throw new Error("is a directory");
-    // Accept only regular files. The atomic rename would replace a device file, and writing to a
-    // pipe would block the winning robot.
-    if (existing !== undefined && !existing.isFile()) throw new Error("not a regular file");
-    if ((await stat(dirname(path))).isFile())
-      throw new Error(`${dirname(path)} is not a directory`);
-    // The writer also reads the directory, to sync it and to find its temporary files.
-    await access(dirname(path), constants.R_OK | constants.W_OK | constants.X_OK);
-    await access(path, constants.W_OK).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== "ENOENT") throw error;
-    });
-  } catch (error) {
-    throw notWritable(path, error);
-  }
+export function secretOutput(secret: Uint8Array, dir: string): OutputKind {
+  return {
+    name: `this secret or that of an earlier run in ${dir}`,
+    // The atomic rename would replace a device, and a pipe would block the coordinator.
+    needsRegularFile: true,
+    matches(_, path) {
+      const { size } = statSync(path);
+      const earlier = globSync(`*/${RESULT_FILE}`, { cwd: dir })
+        .map((name) => join(dir, name))
+        .filter((file) => existsSync(file) && statSync(file).size === size);
+      if (size !== secret.length && earlier.length === 0) return false;
+      const bytes = readFileSync(path);
+      return bytes.equals(secret) || earlier.some((file) => bytes.equals(readFileSync(file)));
+    },
+  };
 }
 
 /** Returns a directory name with a timestamp, so that a repeated run keeps earlier results. */
@@ -240,19 +245,6 @@ export async function readRunRecord(directory: string): Promise<RecordedRun | un
     return undefined;
   }
 }
-
-function notWritable(path: string, error: unknown, exitCode: UserExitCode = 2): UserError {
-  const { code, message } = error as NodeJS.ErrnoException;
-  return new UserError(`cannot write ${path}: ${REASONS[code ?? ""] ?? message}`, exitCode);
-}
-
-const REASONS: Record<string, string> = {
-  EACCES: "permission denied",
-  ENOENT: "the parent directory does not exist",
-  ENOTDIR: "a path component is not a directory",
-  EROFS: "the file system is read-only",
-  ENOSPC: "the disk is full",
-};
 
 function bytesAsBase64(this: Record<string, unknown>, key: string, value: unknown): unknown {
   // For a Buffer, `value` is already the result of its `toJSON`.

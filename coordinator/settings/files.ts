@@ -14,7 +14,7 @@ import type { ParameterValues } from "../../lib/gossip/parameters.ts";
 import { TOPOLOGY_NAMES } from "../../lib/gossip/topology.ts";
 import { decodeText, GZIP_FIRST_BYTE, readInput, readText } from "../../lib/platform/read_input.ts";
 import { PROTOCOL_NAMES } from "../../robots/protocols/choice.ts";
-import { loadProtocol } from "../../robots/protocols/compile.ts";
+import { importedName, loadProtocol, type ProtocolSource } from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
 import type { SettingValues } from "../../robots/settings.ts";
 import { defaultChunkBytes } from "../lifecycle/shares.ts";
@@ -35,6 +35,18 @@ export function readProtocol(
     ? undefined
     : readProtocolFile(existing(name, PROTOCOL_NAMES));
   return { protocol: loadProtocol(name, given, source), protocolSource: source };
+}
+
+/** Lists the files that a plan was read from, which no output may replace. */
+export function inputFiles(
+  { secretFile, faults, topology, latency }: SettingValues,
+  source: ProtocolSource | undefined,
+): string[] {
+  const imports = source?.imports?.map(({ path }) => importedName(source.name, path));
+  const edgeList = TOPOLOGY_NAMES.includes(topology ?? "") ? undefined : topology;
+  return [secretFile, faults, edgeList, latency, source?.name, imports]
+    .flat()
+    .filter((path) => typeof path === "string");
 }
 
 /** Reads the secret, and chooses the size of its chunks unless it is split into words. */

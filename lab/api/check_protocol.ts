@@ -4,7 +4,9 @@
  * @module
  */
 import { availableParallelism } from "node:os";
-import { checkOutput } from "../../coordinator/results/run_directory.ts";
+import { inputFiles } from "../../coordinator/settings/files.ts";
+import { REPLAY_OUTPUT } from "../../lib/simulation/replay_file.ts";
+import { checkOutputs } from "../../lib/storage/write_output.ts";
 import { isFaultSetting } from "../../coordinator/settings/faults.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
@@ -166,7 +168,7 @@ async function checkPlannedRuns(
   const seeds = seedsOf(options, SEEDS_DEFAULT);
   const jobs = Math.min(options.jobs ?? availableParallelism(), plan.jobsMax);
   const out = toPath("out", options.out);
-  if (out !== undefined) await checkOutput(out);
+  checkOutputs([[out, REPLAY_OUTPUT]], inputFiles(plan.settings, plan.protocolSource));
   const repeatCommand = (seed: string): string =>
     simCommand([...settingArguments({ ...plan.settings, seed }), ...(swarm ? ["--swarm"] : [])]);
   const target = robotTarget(plan, repeatCommand, { purpose: "test", spell: OPTION_NAMES });

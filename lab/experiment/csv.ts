@@ -10,9 +10,17 @@ import { type ExperimentSubject, type ExperimentSummary, measureNames } from "..
 import { costPeriodOf } from "./combination.ts";
 import type { RowJournal } from "./journal.ts";
 import { type ExperimentRow, type InterruptedRun, isUnreached, type RunBatch } from "./rows.ts";
+import type { OutputKind } from "../../lib/storage/write_output.ts";
 
 /** The upload counts of a run without a bandwidth limit, if other runs have one. */
 export const UNLIMITED_UPLOADS = { dropped: 0, backlog: 0, saturated: 0 };
+
+/** The CSV file and the curves, whose headers start with the same columns. */
+export const TABLE_OUTPUT: OutputKind = {
+  name: "a table of an experiment",
+  matches: (start) => /^robots,protocol,topology,(.*,)?mode,seed,status,/.test(start),
+  needsRegularFile: true,
+};
 
 /** Returns one line for each run. */
 export function csvText(

@@ -23,11 +23,16 @@ import { readCodeHash } from "../../lib/platform/code_hash.ts";
 import { lockDirectory } from "../../lib/platform/directory_lock.ts";
 import { usageError, UserError } from "../../lib/platform/user_error.ts";
 import { VERSION } from "../../lib/platform/version.ts";
-import { writeOutput } from "../../lib/storage/write_output.ts";
-import type { SettingValues } from "../../robots/settings.ts";
+import { type OutputKind, writeOutput } from "../../lib/storage/write_output.ts";
+import { formatTopology } from "../../lib/gossip/topology.ts";
+import { formatProtocol } from "../../robots/protocols/choice.ts";
+import { type SettingName, settingOf, type SettingValues } from "../../robots/settings.ts";
+import type { RobotScenario } from "../simulator/scenario.ts";
+import { hideSecret } from "../sweep/plan.ts";
 import type { RobotSeries } from "../simulator/series.ts";
 import { type ExperimentRow, type RunBatch, simulatedRowSchema } from "./rows.ts";
 import { hasValues } from "../charts/summary.ts";
+import { isFaultSetting } from "../../coordinator/settings/faults.ts";
 
 /** A journal is read in pieces of this size, each of which usually holds many lines. */
 const READ_BYTES = 1 << 20;
@@ -36,6 +41,7 @@ const READ_BYTES = 1 << 20;
 const journalLine = z.object({
   ...simulatedRowSchema.shape,
   id: z.string(),
+  questions: z.array(z.string()).optional(),
   overload: z.string().optional(),
   directory: z.string().optional(),
 });
@@ -55,6 +61,12 @@ const BARE_HEADER = {
   text: '{"format":"hearsay-experiment"}\n',
   hearsay: "0.1.0",
   codeHash: "c645883e8f45b3368d629ae06defe7b93fb8d92b5d1d8fa788233562ba637de2",
+};
+
+export const JOURNAL_OUTPUT: OutputKind = {
+  name: "the journal of an experiment",
+  matches: (start) => start.startsWith('{"format":"hearsay-experiment"'),
+  needsRegularFile: true,
 };
 
 /**
@@ -81,6 +93,29 @@ export function batchKeys(
   };
 }
 
+/**
+ * Hashes what the user asks of a combination: the settings that are not defaults, and the names of
+ * the files. Unlike a key, a question stays the same after a file or hearsay has changed. There are
+ * two, because an edit can change a protocol's defaults, and a list can spell out one of them.
+ */
+export function questionsOf(given: SettingValues, base: RobotScenario, scope: unknown): string[] {
+  const typed = hideSecret(given, base);
+  const resolved = {
+    ...typed,
+    protocol: formatProtocol(base.protocol),
+    topology: formatTopology(base.topology),
+    fanout: undefined,
+    exchange: undefined,
+  };
+  return [typed, resolved].map((settings) => {
+    const chosen = Object.entries(settings).filter(([name, value]) => {
+      const usual = settingOf(name as SettingName).default ?? (isFaultSetting(name) ? 0 : false);
+      return value !== undefined && value !== usual;
+    });
+    return hash("sha256", JSON.stringify([chosen.map(String).sort(), scope])).slice(0, 16);
+  });
+}
+
 type BatchKeys = Pick<RunBatch, "key" | "keyFor">;
 
 /**
@@ -102,11 +137,24 @@ export function lockJournal(path: string): Disposable {
     );
   return {
     [Symbol.dispose]() {
-      // The file goes first, so that nobody locks it in between. Windows cannot remove an open file.
+      // Remove the file while it is locked, or the next experiment could lock a file that then
+      // disappears. Windows cannot remove an open file.
       if (process.platform !== "win32") rmSync(join(dirname(path), name), { force: true });
       lock[Symbol.dispose]();
     },
   };
+}
+
+/** Reads the first line of a journal. Returns `undefined` if there is no journal at this path. */
+export function readHeader(
+  path: string,
+): { readonly codeHash: string; readonly otherRelease: string | undefined } | undefined {
+  const first =
+    existsSync(path) && statSync(path).isFile() ? readLines(path).next().value?.text : undefined;
+  const header = first === BARE_HEADER.text ? BARE_HEADER : parseLine(journalHeader, first);
+  if (header === undefined || !first?.endsWith("\n")) return undefined;
+  const { codeHash, hearsay } = header;
+  return { codeHash, otherRelease: hearsay === VERSION ? undefined : hearsay };
 }
 
 export class RowJournal {
@@ -116,6 +164,8 @@ export class RowJournal {
   readonly #codeHashes: string[] = [];
   readonly #path: string | undefined;
   readonly #rows = new Map<string, ExperimentRow>();
+  /** The `questions` of each row that was loaded from the file. */
+  readonly #questions = new Map<string, readonly string[]>();
   readonly #curves = new Map<string, LineSpan>();
 
   /**
@@ -123,33 +173,32 @@ export class RowJournal {
    *
    * @param path The file. Without one, the rows are kept only in memory, and have no curves.
    * @param outputs The other files of the experiment.
-   * @param again Whether to discard earlier rows, and to allow overwriting any of the files.
-   * @throws UserError (exit code 2) if one of the files exists, but not from an experiment.
+   * @param again Whether to discard earlier rows, and to replace results that have no journal.
+   * @throws UserError (exit code 2) if one of the files exists without a journal.
    */
   constructor(path?: string, outputs: readonly string[] = [], again = false) {
     this.#path = path;
     if (path === undefined) return;
-    const lines = readLines(path);
-    const first = again || !existsSync(path) ? undefined : lines.next().value?.text;
-    const header = first === BARE_HEADER.text ? BARE_HEADER : parseLine(journalHeader, first);
-    if (header === undefined || !first?.endsWith("\n")) {
+    const header = again ? undefined : readHeader(path);
+    if (header === undefined) {
       const existing = [...outputs, path].find((file) => existsSync(file));
       if (existing !== undefined && !again)
         throw usageError(`${existing} exists; choose another --out, or replace it with --again`);
-      writeOutput(path, headerLine(readCodeHash()));
+      writeOutput(path, headerLine(readCodeHash()), JOURNAL_OUTPUT);
       return;
     }
-    const isOwn = header !== BARE_HEADER && header.hearsay === VERSION;
-    if (!isOwn) this.otherRelease = header.hearsay;
+    const isOwn = header.otherRelease === undefined;
+    this.otherRelease = header.otherRelease;
     this.#codeHashes.push(header.codeHash);
-    for (const { text, ...span } of lines) {
+    for (const { text, ...span } of readLines(path).drop(1)) {
       if (isOwn && !text.endsWith("\n")) append(path, "\n");
       // If the line was edited, or cut short by a crash or a full disk, its run is repeated.
       const line = parseLine(journalLine, text) ?? parseLine(journalHeader, text);
       if (line === undefined) continue;
       if ("codeHash" in line) this.#codeHashes.push(line.codeHash);
       else if (!isOwn || hasValues(line.status)) {
-        const { id, ...row } = line;
+        const { id, questions = [], ...row } = line;
+        this.#questions.set(id, questions);
         this.#remember(id, row, span);
       }
     }
@@ -167,6 +216,21 @@ export class RowJournal {
       .values()
       .map((codeHash) => batches.map((batch) => ({ ...batch, key: batch.keyFor(codeHash) })))
       .find((stored) => stored.some((batch) => this.rowsOf(batch).length > 0));
+  }
+
+  /** Counts the stored runs that `batches` neither reuse nor repeat, and would therefore leave out. */
+  countOtherRuns(batches: readonly RunBatch[]): number {
+    const planned = new Set(
+      batches.flatMap(({ key, questions, seeds }) =>
+        [key, ...questions].flatMap((name) => seeds.map((seed) => `${name}:${seed}`)),
+      ),
+    );
+    const others = new Set<string>();
+    for (const [id, questions] of this.#questions) {
+      const names = [...questions.map((question) => id.replace(/^[^:]*/, question)), id];
+      if (!names.some((name) => planned.has(name))) others.add(names[0]!);
+    }
+    return others.size;
   }
 
   /** Number of rows, including those of other settings. */
@@ -208,10 +272,10 @@ export class RowJournal {
   }
 
   /** @throws UserError if the journal cannot be written. */
-  add({ key }: RunBatch, seed: number, row: ExperimentRow): void {
+  add({ key, questions }: RunBatch, seed: number, row: ExperimentRow): void {
     const id = `${key}:${seed}`;
     if (this.#path === undefined) return this.#remember(id, row);
-    this.#remember(id, row, append(this.#path, `${JSON.stringify({ id, ...row })}\n`));
+    this.#remember(id, row, append(this.#path, `${JSON.stringify({ id, questions, ...row })}\n`));
   }
 
   #remember(id: string, { curve, ...row }: ExperimentRow, span?: LineSpan): void {

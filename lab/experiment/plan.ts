@@ -35,7 +35,7 @@ import {
 import { shellCommand } from "../../ui/terminal/printable.ts";
 import { type Factor, TOTAL_NAMES } from "../charts/summary.ts";
 import { defaultTimeoutMs, hasPeerBlocks, hideSecret, planSimulation } from "../sweep/plan.ts";
-import { batchKeys } from "./journal.ts";
+import { batchKeys, questionsOf } from "./journal.ts";
 import { type RunBatch, TARGET_READINGS } from "./rows.ts";
 import {
   type RealPlacement,
@@ -129,7 +129,7 @@ export function planExperiment(given: SettingLists, options: ExperimentOptions):
     levels,
     ...(numbers.every(Number.isFinite) && { numbers }),
   }));
-  return { factors, combinations, batches: batchesOf(combinations, options) };
+  return { factors, combinations, batches: batchesOf(combinations, given, options) };
 }
 
 /** Returns every way to choose one item from each list. */
@@ -294,17 +294,26 @@ function hasFaults(settings: SettingValues): boolean {
   );
 }
 
-function batchesOf(combinations: readonly Combination[], options: ExperimentOptions): RunBatch[] {
+function batchesOf(
+  combinations: readonly Combination[],
+  lists: SettingLists,
+  options: ExperimentOptions,
+): RunBatch[] {
   const { seeds: range, coverage = 1, real } = options;
   const seeds = Array.from({ length: countSeeds(range) }, (_, i) => range.first + i);
   const keysOf = batchKeys(coverage);
   return combinations.flatMap((combination): RunBatch[] => {
     const { series, settings } = combination.simulation;
+    // The settings that an experiment adds by itself depend on its other combinations.
+    const given = Object.fromEntries(
+      Object.entries(combination.settings).filter(([name]) => name in lists),
+    );
     const simulated: RunBatch = {
       combination,
       mode: "simulated",
       seeds,
       ...keysOf(series, settings),
+      questions: questionsOf(given, series.base, [coverage, "simulated"]),
       command: shellCommand("hearsay sim", settingArguments(settings)),
     };
     if (real === undefined) return [simulated];
@@ -317,9 +326,10 @@ function batchesOf(combinations: readonly Combination[], options: ExperimentOpti
       ...(run === undefined ? [] : ["--run", run, "--again"]),
     ]);
     const keys = keysOf(series, hidden, [run, hosted, redis && redactRedisUrl(redis)]);
+    const questions = questionsOf(given, series.base, [coverage, "real"]);
     return [
       simulated,
-      { combination, mode: "real", seeds: seeds.slice(0, realSeeds), ...keys, command },
+      { combination, mode: "real", seeds: seeds.slice(0, realSeeds), ...keys, questions, command },
     ];
   });
 }

@@ -11,7 +11,7 @@ import { quote } from "../format.ts";
 import { isObject, parseJson, replaceControls, stringifyJson } from "../json.ts";
 import { tryParsePlan } from "../faults/parse_plan.ts";
 import { PROGRAM_RULE_KINDS, RULE_KINDS, type RuleKind } from "../faults/plan.ts";
-import { writeOutput } from "../storage/write_output.ts";
+import { type OutputKind, writeOutput } from "../storage/write_output.ts";
 import { VERSION } from "../platform/version.ts";
 
 /** File format version. All other versions are rejected. */
@@ -165,16 +165,17 @@ function formatJson(value: unknown, indent = ""): string {
   return `${open}\n${lines.map((line) => deeper + line).join(",\n")}\n${indent}${close}`;
 }
 
+export const REPLAY_OUTPUT: OutputKind = {
+  name: "a replay file",
+  matches: (start) => /^\{\s*"version":\s*\d+,\s*"kind":\s*"(scenario|test)"/.test(start),
+};
+
 /**
- * Writes a replay file or report. Creates the parent directory (non-recursively) if it is missing.
+ * Writes a replay file. Creates the parent directory (non-recursively) if it is missing.
  *
  * @throws UserError if the file cannot be written.
  */
-export async function writeReplay(
-  path: string,
-  text: string,
-  description = "replay file",
-): Promise<void> {
+export async function writeReplay(path: string, text: string): Promise<void> {
   await mkdir(dirname(path)).catch(() => {});
-  writeOutput(path, text, `the ${description} ${path}`);
+  writeOutput(path, text, REPLAY_OUTPUT, `the replay file ${path}`);
 }

@@ -48,6 +48,8 @@ import {
 } from "./deployment/deployment_scenario.ts";
 import { DEPLOYMENT_SHRINKER } from "./deployment/shrink_deployment.ts";
 import { OPERATIONS_COUNTER } from "./deployment/workload.ts";
+import { REPLAY_OUTPUT } from "../../lib/simulation/replay_file.ts";
+import { checkOutputs } from "../../lib/storage/write_output.ts";
 
 const SCRIPT = "npm run simulate --";
 
@@ -144,7 +146,7 @@ async function runTestFile(command: Command, flags: Flags, system: string): Prom
   const unused = findOptionUnusedByTest(command);
   if (unused !== undefined)
     throw new UserError(`cannot use ${unused} with ${system}: it applies only to mesh and chat`, 2);
-  const request = await checkSeeds(command, flags);
+  const request = checkSeeds(command, flags);
   if (flags.trace === true) return traceTest(request, flags, file);
   const target = testTarget(file, request, flags, `${SCRIPT} ${system}`);
   return sweepSystem(command, flags, request, target);
@@ -173,7 +175,7 @@ async function runDeployment(
   const { nodes, faultMs, faults } = flags;
   const plan = faults === undefined ? undefined : readPlan(faults);
   if (plan !== undefined) checkRules(plan, nodes, `the fault plan ${faults}`);
-  const request = await checkSeeds(command, flags);
+  const request = checkSeeds(command, flags);
   const series = { ...request.series, system, nodes, faultsMs: faultMs, plan };
   // Use the total, because random faults can keep every node down in an occasional seed.
   const createTally = (): EvidenceTally =>
@@ -209,7 +211,8 @@ async function runDeployment(
 }
 
 /** Like `checkSweep`, but `--duration` without `--seeds` runs as many seeds as it has time for. */
-function checkSeeds(command: Command, flags: Flags): Promise<SweepRequest> {
+function checkSeeds(command: Command, flags: Flags): SweepRequest {
+  checkOutputs([[flags.saveFailure, REPLAY_OUTPUT]]);
   if (flags.durationMs === undefined || flags.seeds !== undefined)
     return checkSweep(command, flags);
   if (flags.trace === true)

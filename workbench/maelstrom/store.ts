@@ -197,6 +197,8 @@ async function createUniqueDirectory(path: string): Promise<string> {
 /** Updates `latest`, atomically where possible so that the link is never missing. */
 async function updateLatestLink(dir: string, path: string): Promise<void> {
   const latest = join(dir, "latest");
+  // A file or directory with this name belongs to the user.
+  if ((await lstat(latest).catch(() => undefined))?.isSymbolicLink() === false) return;
   try {
     if (process.platform === "win32") {
       // Unlike a symbolic link, a junction needs no privileges, but a rename cannot replace it.

@@ -14,6 +14,7 @@ import type { Series } from "../../lib/simulation/seeds.ts";
 import { cutShortRemark, type Shrunk } from "../../lib/simulation/shrinking.ts";
 import type { Tally } from "../../lib/simulation/tally.ts";
 import { COLUMNS_DEFAULT, wrapLine } from "../../ui/terminal/wrap.ts";
+import type { OutputKind } from "../../lib/storage/write_output.ts";
 
 /** The input of one run of a test. The test itself starts the hosts and asks for faults. */
 export interface ProgramScenario extends Scenario {
@@ -65,6 +66,12 @@ export function traceLines({ lines = [] }: SimulationOutcome): string[] {
     ({ atMs, host, text }) => `${atMs.toFixed(1).padStart(8)} ms  ${host.padEnd(columns)}  ${text}`,
   );
 }
+
+/** A file with the result of {@linkcode traceLines}. */
+export const TRACE_OUTPUT: OutputKind = {
+  name: "a trace",
+  matches: (start) => /^( *\d+\.\d ms {2}|\n$)/.test(start),
+};
 
 /** Lists the seeded faults of a run and how often each one fired. */
 export function seededFaultLines({ injected, fired }: SimulationOutcome): string[] {

@@ -26,6 +26,7 @@ import {
   failureParagraphs,
   PROGRAM_SCENARIO,
   type ProgramScenario,
+  TRACE_OUTPUT,
   traceLines,
   whyEvidenceIsMissing,
 } from "./program_report.ts";
@@ -225,7 +226,7 @@ async function reportFailure(
   if (recording !== undefined) lines.push(compareWithRecording(recording, outcome));
   else if (out !== false) {
     const file = out ?? join("runs", name);
-    const { replayText, PROGRAM_REPLAY, writeReplay } = await loadReplayFormat();
+    const { replayText, PROGRAM_REPLAY, writeReplay, writeOutput } = await loadReplayFormat();
     const log = `${file.replace(/\.json$/, "")}.log`;
     try {
       await writeReplay(
@@ -238,9 +239,9 @@ async function reportFailure(
           trace,
         }),
       );
-      await writeReplay(log, `${traceLines(outcome).join("\n")}\n`, "trace");
-      lines.push(`complete trace: ${log}`);
       path = file;
+      writeOutput(log, `${traceLines(outcome).join("\n")}\n`, TRACE_OUTPUT, `the trace ${log}`);
+      lines.push(`complete trace: ${log}`);
     } catch (error) {
       // The failure matters more than its file.
       lines.push((error as Error).message);
@@ -270,6 +271,7 @@ async function readRecording(path: string): Promise<ScenarioReplay<ProgramScenar
  */
 function loadReplayFormat() {
   return withRuntime(async () => ({
+    ...(await import("../../lib/storage/write_output.ts")),
     ...(await import("../../lib/simulation/replay_file.ts")),
     ...(await import("../../lib/simulation/scenario_replay.ts")),
   }));

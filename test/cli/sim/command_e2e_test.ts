@@ -219,9 +219,9 @@ describe("hearsay sim settings", () => {
     [8, 222_400_000, 1],
   ] as const)(
     "given --jobs %i and %i bytes of memory, the thread count is %i",
-    async ([jobs, memoryBytes, expected]) => {
+    ([jobs, memoryBytes, expected]) => {
       const flags = { ...FLAGS, jobs, seeds: 10 };
-      const simulation = await checkRobotSweep(simCommand(), flags, { memoryBytes });
+      const simulation = checkRobotSweep(simCommand(), flags, { memoryBytes });
       expect(simulation.jobs).toBe(expected);
     },
   );

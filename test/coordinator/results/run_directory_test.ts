@@ -9,7 +9,6 @@ import { expect, test } from "vitest";
 import type { RunName } from "../../../robots/redis/keys.ts";
 import { resultDirectory } from "../../../robots/redis/result_directory.ts";
 import {
-  checkOutput,
   newestRun,
   recordedRun,
   RunDirectory,
@@ -179,22 +178,6 @@ test("recordedRun() reads the Redis URL from run.json and ignores invalid record
   await directory.close();
 });
 
-test("checkOutput() requires a file path in an existing directory", async () => {
-  const dir = tempDirectory();
-  await checkOutput(join(dir, "new.txt"));
-  await writeFile(join(dir, "old.txt"), "old");
-  await checkOutput(join(dir, "old.txt"));
-  expect(await readFile(join(dir, "old.txt"), "utf8")).toBe("old");
-  expect(await readdir(dir)).toEqual(["old.txt"]);
-  expect(await errorMessage(checkOutput(dir))).toBe(`cannot write ${dir}: is a directory`);
-  expect(await errorMessage(checkOutput(join(dir, "no", "x")))).toBe(
-    `cannot write ${join(dir, "no/x")}: the parent directory does not exist`,
-  );
-  expect(await errorMessage(checkOutput(join(dir, "old.txt", "x")))).toMatch(
-    /^cannot write .*old\.txt[/\\]x: /,
-  );
-});
-
 test("discard() keeps a directory that belongs to an earlier run", async () => {
   const dir = tempDirectory();
   await mkdir(join(dir, RUN));
@@ -210,14 +193,6 @@ test("newestRun() returns the valid run that started last", async () => {
     await writeFile(join(dir, run, "run.json"), JSON.stringify(record));
   }
   expect(await newestRun(dir)).toMatchObject({ run: "b", redisDirectory: "/private" });
-});
-
-test("checkOutput() refuses a device, and a file as the parent", REQUIRES_POSIX, async () => {
-  expect(await errorMessage(checkOutput("/dev/null"))).toContain("not a regular file");
-  const { filename } = import.meta;
-  expect(await errorMessage(checkOutput(join(filename, "x")))).toContain(
-    `${filename} is not a directory`,
-  );
 });
 
 test("omits a kind of event that has filled its share, says so once, and keeps the other kinds", async () => {
