@@ -48,6 +48,7 @@ export interface SecretFile {
   /** The verified result on the coordinator's machine: `--out`, or else in the results directory. */
   readonly copy: string | null;
   readonly bytes: number | null;
+  /** Also null if the secret is hidden. */
   readonly sha256: string | null;
 }
 

@@ -4,17 +4,19 @@
  * @module
  */
 import type { Command } from "commander";
-import { readKeptResults } from "../../coordinator/results/kept_results.ts";
+import { eraseKeptSecret, readKeptResults } from "../../coordinator/results/kept_results.ts";
 import { usageError, UserError } from "../../lib/platform/user_error.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { commandOnRun, type OpenRun, type RunFlags, withRun } from "./open_run.ts";
+import { RESULT_FILE } from "../../robots/redis/result_directory.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
 
 const BLOCK_BYTES = 512;
 
 export function exportCommand(): Command {
   return commandOnRun(
     "export",
-    "Write the secret or the curve, the report and run.json of a finished run to stdout, as a tar archive. The run must have been started with --keep-results.",
+    "Write the secret or the curve, the report and run.json of a finished run to stdout, as a tar archive. The run must have been started with --keep-results. A hidden secret is then erased from Redis, so only the first export has it.",
   )
     .addHelpText(
       "after",
@@ -29,11 +31,11 @@ Exit codes: 0 the archive was written; 1 Redis has no results for the run;
     .action(async (run: RunName, flags: RunFlags) => {
       if (process.stdout.isTTY)
         throw usageError("cannot write an archive to a terminal: add | tar -xvf -");
-      process.stdout.write(await withRun(run, flags, archiveOf));
+      await withRun(run, flags, exportRun);
     });
 }
 
-async function archiveOf({ store, description: { config, end } }: OpenRun): Promise<Buffer> {
+async function exportRun({ store, description: { config, end } }: OpenRun): Promise<void> {
   const { run } = store;
   const files = await readKeptResults(store);
   if (files === undefined) {
@@ -45,7 +47,15 @@ async function archiveOf({ store, description: { config, end } }: OpenRun): Prom
   // Only a timestamp is taken from Redis, so that its data cannot choose where the files go.
   const directory = run + (/-\d{8}T\d{6}\.\d{3}$/.exec(config.directory ?? "")?.[0] ?? "");
   const entries = [...files].flatMap(([name, bytes]) => tarEntry(`${directory}/${name}`, bytes));
-  return Buffer.concat([...entries, Buffer.alloc(2 * BLOCK_BYTES)]);
+  const archive = Buffer.concat([...entries, Buffer.alloc(2 * BLOCK_BYTES)]);
+  const error = await new Promise<Error | null | undefined>((done) =>
+    process.stdout.write(archive, done),
+  );
+  if (error) throw new UserError(`cannot write the archive: ${error.message}`);
+  if (!config.isSecretHidden || end?.cause !== "won") return;
+  if (!files.has(RESULT_FILE))
+    printNotice(`note: an earlier export has erased ${RESULT_FILE} from Redis`);
+  await eraseKeptSecret(store);
 }
 
 /** Encodes a file that only its owner can read in the POSIX ustar format. `path` fits 100 bytes. */

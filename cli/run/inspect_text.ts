@@ -113,7 +113,10 @@ function describeEvent(event: PlainEvent): string {
       : `known ${showValue(knownValue)} given ${showValue(givenValue)}`;
     parts.push(`${what ?? ""}: word ${index ?? 0} ${values} by ${messageId}`);
   }
-  if (file) parts.push(`file ${file.path ?? ""} bytes ${file.bytes} sha256 ${file.sha256}`);
+  if (file)
+    parts.push(
+      `file ${file.path ?? ""} bytes ${file.bytes}${file.sha256 ? ` sha256 ${file.sha256}` : ""}`,
+    );
   return parts.join("  ");
 }
 

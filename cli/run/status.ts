@@ -273,5 +273,5 @@ function winnerText({ state, claim, file = null, host = null }: RunStatus): stri
       : file === ""
         ? "passed its result to the coordinator"
         : `wrote ${file}${where}`;
-  return `${claimant} (generation ${generation}), sha256 ${digest}, ${written}`;
+  return `${claimant} (generation ${generation}), ${digest && `sha256 ${digest}, `}${written}`;
 }

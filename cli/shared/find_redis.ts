@@ -5,6 +5,7 @@
  * @module
  */
 import { randomBytes } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
 import { cacheDirectory } from "../../lib/platform/paths.ts";
 import {
   type FindOptions,
@@ -20,6 +21,8 @@ import { waitForDisk } from "../../robots/redis/result_directory.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { type RecordedRun, recordedRun } from "../../coordinator/results/run_directory.ts";
 import { RedisRejectedError } from "../../redis/errors.ts";
+
+const COMPOSE_URL = "redis://redis:6379";
 
 /** Error for a run name that names no run. It is the only usage error that waiting can resolve. */
 export class RunNotFoundError extends UserError {
@@ -101,20 +104,35 @@ async function recordedRunUnlessStalled(
 }
 
 /** Finds or starts Redis. `log` receives a progress message before each slow step. */
-export function findRedisWith(
+export async function findRedisWith(
   url: string | undefined,
   log: (line: string) => void,
   options: Partial<Pick<FindOptions, "env" | "allowDownload" | "hasOwnSecret">> = {},
 ): Promise<FoundRedis> {
-  const privatePassword = randomBytes(24).toString("hex");
-  return findRedis({
-    url,
-    env: process.env,
-    cacheDir: cacheDirectory(),
-    log,
-    privatePassword,
-    ...options,
-  });
+  const { env = process.env } = options;
+  const password = readComposePassword(url, env);
+  try {
+    return await findRedis({
+      ...options,
+      // Naming the user makes a server that needs no password accept this one silently.
+      url: password ? COMPOSE_URL.replace("//", "//default@") : url,
+      env: password ? { ...env, HEARSAY_REDIS_PASSWORD: password } : env,
+      cacheDir: cacheDirectory(),
+      log,
+      privatePassword: randomBytes(24).toString("hex"),
+    });
+  } catch (error) {
+    // The server may have started, and generated its password, since the file was read.
+    if (readComposePassword(url, env) === password) throw error;
+    return findRedisWith(url, log, options);
+  }
+}
+
+/** Returns the password that the Redis of docker-compose.yml generates if the user has set none. */
+function readComposePassword(url: string | undefined, env: NodeJS.ProcessEnv): string | undefined {
+  const file = env["HEARSAY_COMPOSE_PASSWORD_FILE"];
+  if (!file || env["HEARSAY_REDIS_PASSWORD"] || url !== COMPOSE_URL) return undefined;
+  return existsSync(file) ? readFileSync(file, "utf8") : undefined;
 }
 
 /**

@@ -15,7 +15,7 @@ import { execEach } from "../../redis/pipeline.ts";
 import { groupNames } from "../../robots/redis/robot_groups.ts";
 import { hasEnded, type RunEnd, type RunState } from "../../robots/redis/run_config.ts";
 import { readRunIndex } from "../../robots/redis/run_keyspace.ts";
-import type { RunStore } from "../../robots/redis/run_store.ts";
+import { needsCoordinator, type RunStore } from "../../robots/redis/run_store.ts";
 import { DISCARD_INBOX_SCRIPT, ERASE_INBOX_SCRIPT } from "../../robots/transport/inbox_scripts.ts";
 import { LEASE_MS } from "./leases.ts";
 
@@ -49,6 +49,8 @@ export async function eraseSecret(store: RunStore, { keepsResult = false } = {})
   const ifCurrent = (command: string, key: string, ...args: string[]): Promise<unknown> =>
     redis.eval(IF_CURRENT_SCRIPT, 2, keys.run, key, id, command, ...args);
   await ifCurrent("UNLINK", keys.shares);
+  // Until the outcome is reported, a replacement coordinator must be able to compare its secret.
+  if (!needsCoordinator(run)) await ifCurrent("HDEL", keys.run, "secretDigest");
   const slots = [
     ...new Set([...(await readRunIndex(store)).slots, ...groupNames(config), ...store.roster.seen]),
   ];

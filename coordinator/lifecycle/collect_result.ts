@@ -6,7 +6,7 @@
  */
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { sha256, writeAtomically } from "../../lib/storage/write_atomically.ts";
+import { writeAtomically } from "../../lib/storage/write_atomically.ts";
 import { RESULT_TTL_MS } from "../../robots/redis/keys.ts";
 import { RESULT_FILE } from "../../robots/redis/result_directory.ts";
 import { ignoreOutage } from "../../redis/errors.ts";
@@ -35,7 +35,7 @@ export async function collectResult(
   if (written.sha256 !== secret.sha256) return { problems, warnings };
   const own = join(directory.path, RESULT_FILE);
   const verified = (bytes: Uint8Array | undefined): Uint8Array | undefined =>
-    bytes && sha256(bytes) === secret.sha256 ? bytes : undefined;
+    bytes && Buffer.compare(bytes, options.secret) === 0 ? bytes : undefined;
   const inPlace = verified(await readIfSized(own, secret.bytes));
   // The winner's path may belong to an unrelated file on this machine.
   let bytes =
@@ -45,10 +45,10 @@ export async function collectResult(
   context.termination.throwIfLeaving(context.store);
   if (bytes === undefined) {
     if (isHostedHere && written.path === own) {
-      return { problems: [`${own} is missing or does not have sha256 ${secret.sha256}`], warnings };
+      return { problems: [`${own} is missing or differs from the secret`], warnings };
     }
     warnings.push(
-      `the result of ${written.robot} did not arrive, so the copy was made from the input, which has the same sha256`,
+      `the result of ${written.robot} did not arrive, so the copy was made from the input, which has the same digest`,
     );
     bytes = options.secret;
   }

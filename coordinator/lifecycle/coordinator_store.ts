@@ -53,6 +53,7 @@ if isActive(state) then redis.call('HSET', KEYS[1], 'state', 'lost', 'abandoned'
 
 const ACKNOWLEDGE_SCRIPT = `
 redis.call('UNLINK', KEYS[2])
+redis.call('HDEL', KEYS[1], 'secretDigest')
 redis.call('HSET', KEYS[1], 'reported', 1, 'verdict', ARGV[1])`;
 
 /**

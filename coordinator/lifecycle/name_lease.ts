@@ -83,7 +83,7 @@ export class NameLease {
   async #acquire({ settings, again, waitMs = 0, signal, onWait }: NameLeaseOptions): Promise<void> {
     const { run } = settings;
     const previous = await findUnfinishedRun(this.#store, settings.dir);
-    const canAttach = previous && conflictingSettings(settings, previous.config).length === 0;
+    const canAttach = previous && conflictingSettings(settings, previous).length === 0;
     const timeoutMs = again || canAttach ? Math.max(waitMs, EXPIRY_WAIT_MS) : 0;
     const take = async (): Promise<boolean> => {
       if (await this.#leases.acquire(COORDINATOR, this.#holder)) return true;
@@ -111,7 +111,7 @@ export class NameLease {
     const { run } = settings;
     const previous = await findUnfinishedRun(this.#store, settings.dir);
     if (previous !== undefined) {
-      const conflicts = conflictingSettings(settings, previous.config).join(", ");
+      const conflicts = conflictingSettings(settings, previous).join(", ");
       if (conflicts === "") return void (this.#unfinished = previous);
       if (!again) {
         throw new UserError(

@@ -20,6 +20,7 @@ import {
 import type { RunConfig } from "../../robots/redis/run_config.ts";
 import { redactRedisUrl } from "../../redis/url.ts";
 import { groupCount, type GroupLayout } from "../../robots/redis/robot_groups.ts";
+import { isOpenToNetwork } from "../../redis/server/exposure.ts";
 
 export interface RedisRequirements {
   readonly run: RunName;
@@ -27,6 +28,8 @@ export interface RedisRequirements {
   readonly connections?: number;
   /** Number of bytes that the process writes to Redis at startup. @default 0 */
   readonly bytes?: number;
+  /** Whether those are a secret that strangers must not read. @default false */
+  readonly isSecretHidden?: boolean;
 }
 
 /**
@@ -58,19 +61,23 @@ export interface RunSize extends GroupLayout {
   readonly copies: number;
   readonly secret: Uint8Array;
   readonly ticks: RunConfig["ticks"];
+  readonly showSecret?: boolean;
 }
 
 /** Returns the minimum requirements of a run: the coordinator, all robots and one host. */
 export function runRequirements(options: RunSize): RedisRequirements {
-  const { run, copies, secret, ticks } = options;
+  const { run, copies, secret, ticks, showSecret } = options;
   const perHost = CONNECTIONS.host + (ticks === "bullmq" ? CONNECTIONS.ticks : 0);
   const connections = CONNECTIONS.run + perHost + groupCount(options) * CONNECTIONS.robot;
-  return { run, connections, bytes: secret.length * copies };
+  return { run, connections, bytes: secret.length * copies, isSecretHidden: !showSecret };
 }
 
 /** Timeout for the requirements check, long enough for a remote server. */
 const CHECK_TIMEOUT_MS = 5_000;
 const NAMES_MAX = 12;
+
+const OPEN_SERVER =
+  "it accepts connections from the network without a password, so others could read your secret; give it a password and set HEARSAY_REDIS_PASSWORD, or pass --show-secret if the secret is not confidential";
 
 /** Commands used by hearsay and its Lua scripts. `*` is a placeholder for a key. */
 const OWN_COMMANDS = `GET *, SET * 1, DEL *, EVAL 1 1 *, EVALSHA 1 1 *, HGET * 1, HSET * 1 1,
@@ -93,7 +100,7 @@ const BULLMQ_COMMANDS = `GET *, INCR *, EXISTS *, HEXISTS * 1, HMSET * 1 1, LLEN
  */
 export async function checkRequirements(
   url: string,
-  { run, connections = 1, bytes = 0 }: RedisRequirements,
+  { run, connections = 1, bytes = 0, isSecretHidden }: RedisRequirements,
 ): Promise<void> {
   const refuse = (reason: string, ErrorClass = RedisRejectedError): never => {
     throw new ErrorClass(`cannot use Redis at ${redactRedisUrl(url)}: ${reason}`);
@@ -110,6 +117,8 @@ export async function checkRequirements(
       if (shortage !== undefined) refuse(shortage);
       const denied = await checkPermissions(redis, runKeys(run));
       if (denied !== undefined) refuse(denied);
+      if (isSecretHidden && (await isOpenToNetwork(redis, runKeys(run).shares)))
+        refuse(OPEN_SERVER);
     });
   // A failover during the check makes the server read-only, but a new connection reaches its successor.
   const checked = check().catch((error: unknown) => {

@@ -38,6 +38,7 @@ import { explainError, ignoreOutage } from "../../redis/errors.ts";
 import { ignoreAttemptOver } from "../../robots/redis/attempt.ts";
 import { writeEdges } from "../../robots/redis/stored_topology.ts";
 import { splitSecret } from "../../robots/secret/split.ts";
+import { secretDigestOf } from "../../robots/redis/secret_digest.ts";
 
 /** How long to wait for the expected hosts. Containers can be slow to start on a busy machine. */
 const HOSTS_TIMEOUT_MS = 30_000;
@@ -104,6 +105,7 @@ export async function setUpRun(
   const { run, hostName: host, logLevel, faults } = options;
   const words = splitSecret(options);
   const settings = createRunConfig(options, words.length);
+  const secretDigest = secretDigestOf(settings, options.secret);
   const shares = createShares(words, settings);
   const preview = options.showSecret ? previewSecret(options.secret, words) : undefined;
   const directory = new RunDirectory(options.dir, run, options.directory);
@@ -115,7 +117,7 @@ export async function setUpRun(
     await retry(() => Promise.all([whenReady(commands), whenReady(blocking)]));
     const config = unfinished?.config ?? { ...settings, hashTags: hashTagsOf(store) };
     if (unfinished) await retry(() => store.takeOver()).catch(ignoreAttemptOver);
-    else if (!(await retry(() => store.create(config)))) {
+    else if (!(await retry(() => store.create(config, { secretDigest })))) {
       throw new UserError(
         `cannot start: the run name is in use (${run} exists in Redis); pass --again to replace the existing run, remove it with '${ownCommand()} clean ${run}', or choose another name with --run`,
       );

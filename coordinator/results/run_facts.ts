@@ -217,7 +217,7 @@ function secretFileOf({ tally: { written }, collected, isWinnerHere }: FinishedR
     file: isWinnerHere ? copy : written?.path || null,
     copy,
     bytes: written?.bytes ?? null,
-    sha256: written?.sha256 ?? null,
+    sha256: written?.sha256 || null,
   };
 }
 

@@ -19,9 +19,9 @@ spec:
       # The pod was deleted: 143 means SIGTERM.
       - action: Ignore
         onExitCodes: { operator: In, values: [143] }
-      # The run has failed, or a setting is invalid. Another pod would start a new run.
+      # The run has not passed, or a setting is invalid. Another pod would replace its results.
       - action: FailJob
-        onExitCodes: { operator: In, values: [1, 2] }
+        onExitCodes: { operator: In, values: [1, 2, 3] }
   template:
     metadata:
       labels: { app: hearsay-coordinator }

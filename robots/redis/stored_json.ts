@@ -33,7 +33,7 @@ export function encodeRunEnd(end: RunEnd): Record<string, string | number> & { s
 export function decodeRunEnd(fields: Record<string, string | undefined>): RunEnd | undefined {
   const { state, winner, host = "", file: path = "", bytes, sha256 } = fields;
   if (state === "won") {
-    if (!winner || !sha256) return { cause: "won" };
+    if (!winner || sha256 === undefined) return { cause: "won" };
     return {
       cause: "won",
       win: { robot: winner, host, file: { path, bytes: Number(bytes), sha256 } },

@@ -16,7 +16,7 @@ export interface Claim {
   readonly claimant: RobotId;
   /** The robot's generation (the number of times it had started) when it set the winner key. */
   readonly generation: number;
-  /** Hex-encoded SHA-256 hash of the secret that the robot reconstructed. */
+  /** Hex-encoded SHA-256 hash of the secret that the robot reconstructed. Empty if it is hidden. */
   readonly digest: string;
 }
 

@@ -218,7 +218,7 @@ describe("an experiment under the --out of another", () => {
     const cwd = project();
     const line = experiment("--protocol mine.mjs --topology graph.csv --seeds 1");
     for (const [size, edges] of ["1,2\n", "1,2\n2,3\n"].entries()) {
-      const protocol = `export default { promisesConvergence: false, parameters: { size: ${size} }, start: () => ({ onTick() {} }) };`;
+      const protocol = `export default { promisesConvergence: false, parameters: { size: ${size} }, start: () => ({ isIdle: () => true }) };`;
       writeFileSync(join(cwd, "mine.mjs"), protocol);
       writeFileSync(join(cwd, "graph.csv"), edges);
       const { code, stderr } = await run(line, cwd);

@@ -26,6 +26,7 @@ import { tempDirectory } from "../support/hearsay.ts";
 import { freshRun, redisUrl, startRedis } from "../support/redis.ts";
 import { RUN_CONFIG } from "../support/run_config.ts";
 import { causesOf } from "../../results/verdict.ts";
+import { secretDigestOf } from "../../robots/redis/secret_digest.ts";
 
 const TIMEOUT_MS = 600_000;
 const SIGINT = { cause: "interrupted", reason: "interrupted by SIGINT" } as const;
@@ -69,7 +70,8 @@ async function setUp(overrides: Overrides = {}) {
   const logger = makeLogger("error", {});
   const run = new Run({ options, redisUrl: url, display, logger, unfinished });
   const { redis, keys } = store;
-  const file = { path: join(dir, "remote.txt"), bytes: secret.length, sha256: sha256(secret) };
+  const digest = options.showSecret ? sha256(secret) : "";
+  const file = { path: join(dir, "remote.txt"), bytes: secret.length, sha256: digest };
   const report = (...events: EventFields[]) =>
     appendEvents(
       redis,
@@ -756,6 +758,7 @@ describe("a replacement coordinator", () => {
     [{ seed: "new", robotsPerProcess: 2, automatic: ["seed", "robotsPerProcess"] }, []],
     [{ seed: "new", robotsPerProcess: 2 }, ["--seed", "--robots-per-process"]],
     [{ timeoutMs: 5, idleTimeoutMs: undefined }, ["--timeout"]],
+    [{ secret: Buffer.from("another secret") }, ["the secret"]],
     [
       { faults: { rules: [] }, killEveryMs: 9, chunkBytes: 2 },
       ["--kill-every", "--chunk-bytes", "the faults"],
@@ -763,7 +766,8 @@ describe("a replacement coordinator", () => {
   ])("with %j conflicts in %j", async (changes, conflicts) => {
     const { options } = await setUp({ idleTimeoutMs: TIMEOUT_MS });
     const config = createRunConfig(options, WORDS.length);
-    expect(conflictingSettings({ ...options, ...changes }, config)).toEqual(conflicts);
+    const run = { config, secretDigest: secretDigestOf(config, options.secret) };
+    expect(conflictingSettings({ ...options, ...changes }, run)).toEqual(conflicts);
   });
 });
 

@@ -8,7 +8,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-SECTIONS=(basics verdict supervision election redis_restart robots_only protocol observed stream page host_network scale cluster strict_umask docker_24 two_machines workers simulation)
+SECTIONS=(basics own_secret verdict supervision election redis_restart robots_only protocol observed stream page host_network scale cluster strict_umask docker_24 two_machines workers simulation)
 # Contains every character that is special in a URL, a shell or a Compose file.
 PASSWORD=$'Zx9%41k @:/#?"\'$HOME\\'
 
@@ -122,6 +122,32 @@ basics() {
   HEARSAY_SECRET_FILE=$scratch/secret win "a readable secret file in a private directory"
   compose down
   win "up after down"
+}
+
+own_secret() {
+  local secret="door code 4711" digest
+  digest=$(printf %s "$secret" | openssl dgst -sha256 -r | cut -c 1-12)
+  stranger() { docker run --rm --network hearsay_default redis:7.4.7-alpine redis-cli -h redis ping; }
+  export HEARSAY_ROBOTS=3 HEARSAY_LOG_LEVEL=debug
+  win "the demonstration needs no password"
+  [ "$(stranger)" = PONG ] || fail "the demonstration has a password"
+  step "a secret that Compose does not know about is refused"
+  if compose run --rm -T live run --secret "$secret" 2>&1 | tee "$log"; then fail "the run started"; fi
+  grep -q "without a password" "$log" || fail "the error does not name the password"
+  HEARSAY_SECRET=$secret win "an own secret gets a generated password" robot
+  [[ "$(stranger)" == NOAUTH* ]] || fail "Redis has no password"
+  [ "$(redis hget 'hearsay:{demo}:run' state)" = won ] || fail "redis-cli cannot log in"
+  compose run --rm -T --no-deps live status demo --json >>"$log" || fail "status cannot log in"
+  redis config set rdbcompression no
+  redis eval "local all = {}
+    for i, key in ipairs(redis.call('KEYS', '*')) do all[i] = redis.call('DUMP', key) end
+    return all" 0 >>"$log"
+  compose cp robot:/data/. "$scratch/data"
+  ! grep -rE "$digest|door" --exclude secret.txt "$log" "$scratch/data" || fail "the secret has leaked"
+  compose down
+  export COMPOSE_FILE=docker-compose.yml:deploy/compose.cluster.yml
+  HEARSAY_SECRET=$secret win "a cluster gets one password"
+  [[ "$(stranger)" == NOAUTH* ]] || fail "the cluster has no password"
 }
 
 verdict() {

@@ -91,7 +91,7 @@ describe("docker-compose.yml", () => {
 
   it("mounts the results volume at the image's output directory", () => {
     for (const { volumes } of [services.live, services.robot]) {
-      expect(volumes).toEqual([`results:${IMAGE_ENVIRONMENT.HEARSAY_RUNS_DIR}`]);
+      expect(volumes).toContain(`results:${IMAGE_ENVIRONMENT.HEARSAY_RUNS_DIR}`);
     }
   });
 
@@ -120,7 +120,11 @@ describe("docker-compose.yml", () => {
       .options.map((option) => option.long!.slice(2))
       .filter((name) => !others.includes(name));
     const variables = settings.map((name) => `HEARSAY_${name.replaceAll("-", "_").toUpperCase()}`);
-    variables.push("HEARSAY_REDIS_PASSWORD", "HEARSAY_COMPOSE_PROJECT");
+    variables.push(
+      "HEARSAY_REDIS_PASSWORD",
+      "HEARSAY_COMPOSE_PROJECT",
+      "HEARSAY_COMPOSE_PASSWORD_FILE",
+    );
     expect(Object.keys(services.robot.environment!).sort()).toEqual(variables.sort());
     expect(services.robot.environment).toEqual({
       ...services.live.environment,

@@ -158,7 +158,9 @@ test("the pods' commands answer their probes, complete a run and export its resu
   expect(await coordinator.finished).toMatchObject({ code: 0 });
   await host.answers("readinessProbe", 200);
   await eventually(async () => Object.values(await host.scrape()).every((value) => value === 0));
-  const input = await buffer(startHearsay(["export", "demo"], { env }).process.stdout!);
+  const first = startHearsay(["export", "demo"], { env });
+  const input = await buffer(first.process.stdout!);
+  expect(await first.finished).toMatchObject({ code: 0, stderr: "" });
   execFileSync("tar", ["-xf", "-"], { input, cwd: directory });
   const results = join(
     directory,
@@ -168,6 +170,8 @@ test("the pods' commands answer their probes, complete a run and export its resu
   expect(readFileSync(join(results, "secret.txt"))).toEqual(secret);
   expect(statSync(join(results, "secret.txt")).mode & 0o777).toBe(0o600);
   expect(await redis.pttl("hearsay:{demo}:files")).toBeGreaterThan(0);
+  const kept = (await redis.hkeys("hearsay:{demo}:files")).map((field) => field.split("/")[0]);
+  expect(new Set(kept)).toEqual(new Set(["report.html", "run.json"]));
 
   // An interrupted upload lacks its last file.
   await redis.hdel("hearsay:{demo}:files", "run.json");

@@ -57,13 +57,30 @@ describe("one host takes over from a partitioned and a killed host", LONG, () =>
   });
 });
 
+test("a hidden secret stays out of another machine's open Redis", LONG, async ({ skip }) => {
+  const reason = missingNamespaceSupport();
+  skip(reason !== undefined, reason);
+  const hub = new NetworkNamespace();
+  const client = new NetworkNamespace();
+  const redis = await startRedisIn(hub);
+  // Without CONFIG, only the address shows that the server is on the network.
+  await redis.acl("SETUSER", "default", "-config");
+  const args = ["run", "--secret", SECRET, "--redis", `redis://${hub.link(client)}`];
+  const { finished } = startHearsay(args, { launcher: client.launcher, cwd: tempDirectory() });
+  expect(await finished).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("without a password"),
+  });
+  expect(await redis.dbsize()).toBe(0);
+});
+
 /** Starts Redis and a coordinator without robots in a namespace to which the hosts are linked. */
 async function startRun(robots: number, groupSize: number) {
   const run = freshRun();
   const hub = new NetworkNamespace();
   const store = new RunStore(await startRedisIn(hub), run);
   const location = ["--run", run, "--redis", "redis://127.0.0.1", "--runs-dir", tempDirectory()];
-  const flags = `--robots ${robots} --robots-per-process ${groupSize} --hosted 0 --wait-for-all --json`;
+  const flags = `--robots ${robots} --robots-per-process ${groupSize} --hosted 0 --wait-for-all --json --show-secret`;
   const coordinator = startHearsay(
     ["run", ...location, ...flags.split(" "), "--secret", SECRET, ...HOLD_GOSSIP],
     { launcher: hub.launcher },

@@ -112,7 +112,7 @@ test("a robot quarantines a conflicting forged update and restarts once", async 
     restarts: 1,
     claims: 1,
   });
-  expect(result.sha256).toBe(config.secret.sha256);
+  expect(await readFile(result.copy!, "utf8")).toBe(DEFAULT_SECRET);
   // The output file is correct, but the invariant violation must still fail the run.
   expect(done.code).toBe(1);
   expect(done.stderr).toMatch(/the run failed: 1 invariant violation/);

@@ -65,8 +65,7 @@ describe("hearsay run", () => {
     const result = resultOf(done);
     expect(done.code, done.stderr).toBe(0);
     expect(result).toMatchObject({ run, robots: 5, claims: 1, violationCount: 0, file: out });
-    expect(result.sha256).toBe(sha256(await readFile(file)));
-    expect(sha256(await readFile(out))).toBe(result.sha256);
+    expect(sha256(await readFile(out))).toBe(sha256(await readFile(file)));
     expect(result.messages.lost).toBeGreaterThan(0);
     expect(result.messages.duplicated).toBeGreaterThan(0);
     expect(result.messages.delayed).toBe(0);
@@ -82,7 +81,7 @@ describe("hearsay run", () => {
     const bytes = randomBytes(1024 * 1024);
     await writeFile(file, bytes);
     const args = ["--secret-file", file, "--chunk-bytes", "4096", "--robots", "3", "--json"];
-    args.push("--exchange", "pull");
+    args.push("--exchange", "pull", "--show-secret");
     const done = await hearsay(["run", ...onSharedRedis(run, dir), ...args]);
     const result = resultOf(done);
     expect(done.code, done.stderr).toBe(0);

@@ -11,7 +11,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-SECTIONS=(basics disruptions groups protocol experiment workers own_redis scores udp)
+SECTIONS=(basics own_secret disruptions groups protocol experiment workers own_redis scores udp)
 IMAGE=${IMAGE:-$(sed -n 's/.*newName: \(.*\), newTag: \(.*\) }/\1:\2/p' deploy/kubernetes/kustomization.yml)}
 FIREWALL_IMAGE=${FIREWALL_IMAGE:-registry.k8s.io/kube-proxy:v1.34.3}
 # Guards against hangs only. Pulling an image can take minutes.
@@ -183,6 +183,32 @@ section_basics() {
   cmp "$scratch/input" "$results/secret.txt"
   grep -q '"attempts": 2' "$results/run.json" || fail "the result does not report two attempts"
   expect "host restarts" "$(pods hearsay-host ..restartCount | sort -u)" 0
+  remove
+}
+
+section_own_secret() {
+  local secret="door code 4711" digest
+  digest=$(printf %s "$secret" | openssl dgst -sha256 -r | cut -c 1-12)
+  step "after the export, neither a hidden secret nor its digest is anywhere but in secret.txt"
+  kubectl create secret generic hearsay-input --from-literal "secret=$secret"
+  configure HEARSAY_SECRET_FILE=/input/secret HEARSAY_LOG_LEVEL=debug
+  apply
+  await_job Complete
+  fetch
+  expect secret "$(cat "$results/secret.txt")" "$secret"
+  redis config set rdbcompression no
+  {
+    kubectl logs $JOB
+    kubectl logs $HOSTS
+    hearsay status demo --json
+    redis eval "local all = {}
+      for i, key in ipairs(redis.call('KEYS', '*')) do all[i] = redis.call('DUMP', key) end
+      return all" 0
+  } >"$results/everything"
+  grep -q '</html>' "$results/everything" || fail "the search misses the kept files"
+  ! grep -rE "$digest|door" --exclude secret.txt "$results" || fail "the secret has leaked"
+  fetch
+  [ ! -e "$results/secret.txt" ] || fail "the second export has the secret"
   remove
 }
 

@@ -190,7 +190,8 @@ describe.for(coveringSets("real").map((set, index) => ({ set, index })))(
 
       // Robots get their settings from these two keys, and from nowhere else.
       const store = new RunStore(await openRedis(), run);
-      const { config } = (await store.describe())!;
+      const stored = (await store.describe())!;
+      const { config } = stored;
       const options = planRun(values, LAUNCH);
       expect((await store.faults.get()).plan).toEqual(options.faults);
       expect(config).toMatchObject(valuesOf(set.filter(isPlain)));
@@ -199,7 +200,7 @@ describe.for(coveringSets("real").map((set, index) => ({ set, index })))(
       );
       const unnoticed = set.filter(
         (setting) =>
-          conflictingSettings(planRun(valuesOf(set, setting), LAUNCH), config).length === 0,
+          conflictingSettings(planRun(valuesOf(set, setting), LAUNCH), stored).length === 0,
       );
       expect(
         unnoticed.map(({ name }) => name),

@@ -42,7 +42,7 @@ function readRows(cwd: string, file: string): object[] {
 /** Copies the samples, and adds the page, whose content no command reads. */
 function copyWithPage(): string {
   const cwd = copySamples("0.1.0/experiment");
-  writeFileSync(join(cwd, "observed.html"), "the stored page");
+  writeFileSync(join(cwd, "observed.html"), "<html>the stored page");
   return cwd;
 }
 
@@ -91,6 +91,8 @@ test.for([
   const cwd = copyWithPage();
   // This release would complete such a line in a journal of its own.
   appendFileSync(join(cwd, "observed.jsonl"), '{"id":"cut sho');
+  // A spreadsheet has saved the table with another separator.
+  writeFileSync(join(cwd, "observed.csv"), readText(cwd, "observed.csv").replaceAll(",", ";"));
   const before = readFiles(cwd);
   const { code, stdout, stderr } = await repeat("observed", cwd, ...more);
   expect(code).toBe(exit);
@@ -105,7 +107,7 @@ test("--again replaces the results of an older release with this one's", async (
   const [, ...stored] = parseLines(readText(cwd, "observed.jsonl"));
   expect(summaryOf(await repeat("observed", cwd, "--again")).hearsay).toBe(VERSION);
   for (const { id } of stored) expect(readText(cwd, "observed.jsonl")).not.toContain(id);
-  expect(readText(cwd, "observed.html")).not.toBe("the stored page");
+  expect(readText(cwd, "observed.html")).not.toBe("<html>the stored page");
 });
 
 test("a journal with an unknown header is refused and left untouched", async () => {
@@ -120,13 +122,14 @@ test("a journal with an unknown header is refused and left untouched", async () 
 test("changed code repeats the runs within a release, and another release reads the latest", async () => {
   const cwd = tempDirectory();
   const path = join(cwd, "observed.jsonl");
-  const header = { format: "hearsay-experiment", hearsay: VERSION, codeHash: "earlier" };
-  const stored = readText(import.meta.dirname, "0.1.0/experiment/observed.jsonl");
-  const earlier = stored.replace(/.*/, JSON.stringify(header));
+  await repeat("observed", cwd);
+  // Other code has another hash, and therefore other keys.
+  const earlier = readText(path).replaceAll(/"(codeHash|id)":"/g, "$&earlier");
   writeFileSync(path, earlier);
   const measured = summaryOf(await repeat("observed", cwd));
   expect(measured).toMatchObject({ hearsay: VERSION, combinations: [{ runs: 2 }] });
   expect(readText(path).slice(0, earlier.length)).toBe(earlier);
+  expect(parseLines(readText(path))).toHaveLength(2 * parseLines(earlier).length);
 
   writeFileSync(path, readText(path).replaceAll(`"${VERSION}"`, '"99.0.0"'));
   const before = readFiles(cwd);

@@ -189,7 +189,7 @@ describe("errors", () => {
   it.each([
     ["counter --initial-value 0", "--initial-value does not apply"],
     ["cas-register -c serializable", "--consistency-models does not apply"],
-    ["mutex --report .", "cannot write the report"],
+    ["mutex --report .", "cannot write .: is a directory"],
     ["mutex --strict --compat", "--compat contradicts --strict"],
     ["list-append -c prefix", "cannot check the consistency model"],
   ])("rejects the options %s", async (args, message) => {

@@ -110,7 +110,9 @@ describe("options", () => {
   test("does not replace an input, even with --again", async () => {
     const cwd = tempDirectory();
     writeFileSync(join(cwd, "out.csv"), "1,2\n");
-    await expect(experiment("--topology ./out.csv --again", cwd)).rejects.toThrow("is an input");
+    await expect(experiment("--topology ./out.csv --again", cwd)).rejects.toThrow(
+      "is the input ./out.csv",
+    );
   });
 
   test("writes the text of a secret nowhere", async () => {
@@ -280,7 +282,7 @@ describe("files", () => {
     async (name) => {
       const cwd = tempDirectory();
       writeFileSync(join(cwd, name), "mine");
-      await expect(experiment("--seeds 1", cwd)).rejects.toThrow(`${name} exists`);
+      await expect(experiment("--seeds 1", cwd)).rejects.toThrow(`${name}: it exists`);
       expect(readFileSync(join(cwd, name), "utf8")).toBe("mine");
     },
   );

@@ -84,7 +84,9 @@ test("gives each ending a status, and a violation its values and a command that 
     { status: "violated", reached_all: "2", note: expect.stringContaining("two leaders") },
     { status: "failed", reached_all: "", note: expect.stringContaining("planned") },
   ]);
-  expect((await experiment("--protocol mine.mjs:end=violation --seeds 1", cwd)).code).toBe(1);
+  expect((await experiment("--protocol mine.mjs:end=violation --seeds 1 --again", cwd)).code).toBe(
+    1,
+  );
   const repeated = await hearsayInProcess(rows[2]!["command"]!.split(" ").slice(1), { cwd });
   expect(repeated).toMatchObject({ code: 1, stdout: expect.stringContaining("two leaders") });
 });
@@ -240,7 +242,7 @@ test("has no column of its own that an observer could name", async () => {
     `export default { parameters: { name: "" }, start: () => ({ report: () => 0 }), observe: (_, { name }) => () => ({ [name]: 1 }) };`,
   );
   const named = await experiment(
-    `--protocol named.mjs:name=${unreserved.join()},free --seeds 1`,
+    `--protocol named.mjs:name=${unreserved.join()},free --seeds 1 --again`,
     cwd,
   );
   expect(named.rows.map(({ status }) => status)).toEqual([

@@ -12,7 +12,15 @@ import { parse } from "yaml";
 import { ROOT } from "../../../tools/entries.ts";
 import { containerOf, IMAGE_ENVIRONMENT, type Variables } from "../../support/compose.ts";
 import { intervalMsOf, observedLengthMs, observedRoundsMax } from "./observed.ts";
-import { COORDINATOR, type JobScenario, OBSERVED_WORDS, REDIS, RUN, SECRET } from "./scenario.ts";
+import {
+  COORDINATOR,
+  type JobScenario,
+  OBSERVED_WORDS,
+  REDIS,
+  REDIS_PASSWORD,
+  RUN,
+  SECRET,
+} from "./scenario.ts";
 import { CENSUS } from "./installation.ts";
 
 /** The arguments and environment of `hearsay`. */
@@ -31,15 +39,18 @@ const KUBERNETES = {
   settings: parseEnv(readManifest("settings.env")) as Variables,
 };
 
-export const STOP_COMMAND: MachineCommand = { args: ["stop", RUN], env: COMMON };
+export function stopCommand(scenario: JobScenario): MachineCommand {
+  return { args: ["stop", RUN], env: { ...COMMON, ...passwordOf(scenario) } };
+}
 
 /** Returns the command of each machine. @param directory The installed package. */
 export function commandsOf(scenario: JobScenario, directory: string): Map<string, MachineCommand> {
   const commands = { shell: inShell, compose: inCompose, kubernetes: inKubernetes };
   const [host, coordinator] = commands[scenario.platform](scenario).map((command) => {
-    if (scenario.observedRounds === undefined) return command!;
+    const env = { ...command!.env, ...passwordOf(scenario) };
+    if (scenario.observedRounds === undefined) return { ...command!, env };
     const protocol = `${join(directory, CENSUS)}${censusParameters(scenario)}`;
-    return { ...command!, env: { ...command!.env, HEARSAY_PROTOCOL: protocol } };
+    return { ...command!, env: { ...env, HEARSAY_PROTOCOL: protocol } };
   });
   const hosts = scenario.hosts.map((name) => [name, host!] as const);
   return new Map(coordinator ? [[COORDINATOR, coordinator], ...hosts] : hosts);
@@ -78,6 +89,10 @@ function inKubernetes(scenario: JobScenario): Commands {
       env: { ...env, ...KUBERNETES.settings, ...settingsOf(scenario) },
     },
   ];
+}
+
+function passwordOf({ isSecretHidden }: JobScenario): Variables {
+  return isSecretHidden ? { HEARSAY_REDIS_PASSWORD: REDIS_PASSWORD } : {};
 }
 
 function settingsOf(scenario: JobScenario): Variables {

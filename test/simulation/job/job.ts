@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { LEASE_MS } from "../../../coordinator/host/leases.ts";
 import type { Simulation, SimulationTest } from "../../../workbench/programs/mod.ts";
 import { drawLagMs, LAG_MS_MAX } from "../../../workbench/programs/redis/failover.ts";
-import { commandsOf, type MachineCommand, STOP_COMMAND } from "./commands.ts";
+import { commandsOf, type MachineCommand, stopCommand } from "./commands.ts";
 import { installJob } from "./installation.ts";
 import { FREEZE_DETECTION_MS, JobInvariants } from "./invariants.ts";
 import type { Observation } from "./observer_program.ts";
@@ -24,6 +24,7 @@ import {
   machinesOf,
   pick,
   REDIS,
+  REDIS_PASSWORD,
   RUN,
   SECRET,
 } from "./scenario.ts";
@@ -61,7 +62,8 @@ export function jobTest(directory: string, focus?: Focus): SimulationTest {
   return async (sim) => {
     const scenario = drawScenario(() => sim.random(), focus);
     sim.note(`Redis has the settings ${JSON.stringify(scenario.redisConfig)}`);
-    await sim.redis(REDIS, { config: scenario.redisConfig });
+    const requirepass = scenario.isSecretHidden ? { requirepass: REDIS_PASSWORD } : {};
+    await sim.redis(REDIS, { config: { ...scenario.redisConfig, ...requirepass } });
     await new JobRun(sim, scenario, directory).perform();
   };
 }
@@ -124,7 +126,7 @@ class JobRun {
     const { latenciesMs } = this.#scenario;
     await sim.host(OBSERVER, "./observer_program.ts", {
       // Shorter words also occur in other text.
-      args: [REDIS, RUN, ...SECRET.split(" ").filter((word) => word.length > 4)],
+      args: [REDIS, REDIS_PASSWORD, RUN, ...SECRET.split(" ").filter((word) => word.length > 4)],
       onOutput: (line) => this.#invariants.attempts.onObservation(JSON.parse(line) as Observation),
     });
     for (const [name, command] of commandsOf(this.#scenario, this.#directory))
@@ -302,7 +304,7 @@ class JobRun {
     const fromMs = this.#sim.nowMs();
     const onSuccess = this.#invariants.request("stop");
     const exited = Promise.withResolvers<void>();
-    await this.#boot(host, STOP_COMMAND, (line) => {
+    await this.#boot(host, stopCommand(this.#scenario), (line) => {
       assert.doesNotMatch(line, /unexpected error/);
       if (line.includes('"code":0')) onSuccess();
       if (line.includes("command-exited")) exited.resolve();

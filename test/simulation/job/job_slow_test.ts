@@ -399,10 +399,14 @@ describe("a whole run", REQUIRES_SIM_REDIS, () => {
           onOutput,
         });
       await sim.redis("redis");
-      await start("a", "run --run job --secret secret --robots 1 --hosted 0", (line) => {
-        last = line;
-        if (/ seed \w+, /.test(line)) sim.kill("a", sim.processes("a")[0]!.pid, "SIGUSR2");
-      });
+      await start(
+        "a",
+        "run --run job --secret secret --show-secret --robots 1 --hosted 0",
+        (line) => {
+          last = line;
+          if (/ seed \w+, /.test(line)) sim.kill("a", sim.processes("a")[0]!.pid, "SIGUSR2");
+        },
+      );
       await start("b", "host job --wait 1m", () => {});
       while (!last.includes("command-exited")) await sim.sleep(100);
       sim.powerCut("a");

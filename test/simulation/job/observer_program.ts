@@ -2,7 +2,7 @@
  * Polls Redis for the stored attempt, early messages and words of the secret, and prints each change
  * as an {@linkcode Observation}. It shares no code with the job, and it writes nothing.
  *
- * Its arguments are the host of Redis, the name of the run, and the words.
+ * Its arguments are the host and password of Redis, the name of the run, and the words.
  *
  * @module
  */
@@ -53,12 +53,13 @@ const POLLS_PER_SEARCH = 10;
 /** A connection that a fault has silenced is replaced sooner than TCP would retransmit. */
 const SILENCE_MS_MAX = 500;
 
-const [host, run, ...words] = process.argv.slice(2);
+const [host, password, run, ...words] = process.argv.slice(2);
 const latest = new Map<string, string>();
 observe();
 
 function observe(): void {
   const socket = connect(6379, host);
+  socket.write(`AUTH default ${password}\r\n`);
   const silence = setTimeout(() => socket.destroy(), SILENCE_MS_MAX);
   const evaluate = (script: string, ...args: string[]): void => {
     const parts = ["EVAL", script, "0", ...args].map((part) => `$${part.length}\r\n${part}\r\n`);

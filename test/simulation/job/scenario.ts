@@ -11,6 +11,9 @@ export const RUN = "demo";
 export const COORDINATOR = "coordinator";
 export const REDIS = "redis";
 
+/** Redis requires it if the secret is hidden, because the run would otherwise be refused. */
+export const REDIS_PASSWORD = "password";
+
 /** The log events at which an incident can strike, and the time at which the secret is distributed. */
 const PHASES = ["distributing", "robot-spawned", "robot-joined", "winner", "written"] as const;
 
