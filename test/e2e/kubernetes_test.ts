@@ -24,6 +24,7 @@ import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { hearsay, type Running, startHearsay, tempDirectory } from "../support/hearsay.ts";
 import { startNode } from "../support/redis_node.ts";
+import { EXIT_CODES } from "../../results/verdict.ts";
 
 type Probe = "livenessProbe" | "readinessProbe";
 
@@ -72,6 +73,14 @@ describe("the manifests", () => {
       const env = Object.fromEntries(container.env.map(({ name }) => [name, ""]));
       expect(await describeUnknownVariables({ ...env, ...settings })).toEqual([]);
     }
+  });
+
+  it("do not repeat a run that has not passed, which would replace its results", () => {
+    const { spec } = workloads.find(({ kind }) => kind === "Job");
+    expect(spec.podFailurePolicy.rules).toContainEqual({
+      action: "FailJob",
+      onExitCodes: { operator: "In", values: [EXIT_CODES.failed, 2, EXIT_CODES.inconclusive] },
+    });
   });
 
   it("use this version of hearsay and the same Redis as Compose", () => {
