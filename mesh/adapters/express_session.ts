@@ -79,6 +79,12 @@ const RENEWAL_MARGIN_MS_MAX = 60_000;
 /** The longest time to live that a mesh supports. */
 const TTL_MS_MAX = 2 ** 47;
 
+/** The longest lifetime of a session, about 4,460 years. It leaves room for the margin of a renewal. */
+const SESSION_TTL_MS_MAX = TTL_MS_MAX - RENEWAL_MARGIN_MS_MAX;
+
+/** express-session derives a cookie's lifetime from two readings of the clock, so it drifts a little. */
+const LIFETIME_DRIFT_MS_MAX = 100;
+
 /** An anchor lives longer than its session, so that most renewals of the session need not renew it. */
 const ANCHOR_TTL_FACTOR = 1.1;
 
@@ -237,15 +243,19 @@ export class MeshSessionStore extends Store {
   }
 
   /**
-   * Extends a session until its cookie expires, or up to 1% and at most a minute longer. It never
-   * shortens or recreates a session.
+   * Extends a session until its cookie expires, or up to 1% and at most a minute longer. If the
+   * request has given the cookie another lifetime, that is saved. Otherwise, the call never shortens
+   * a session. It never recreates one.
    */
   override touch(id: string, session: SavedSession, callback?: Callback<void>): Promise<void> {
     return this.#run(callback, () => {
       const ttlMs = this.#ttlMsOf(session);
       // A cookie that has been set to expire now ends its session.
       if (ttlMs <= 0) return this.destroy(id);
-      return this.#renew(id, ttlMs);
+      // express-session does not save a session in which only the cookie has changed.
+      const stored = StoredSession.hasNewLifetime(session) ? this.#load(id) : null;
+      if (stored === null) return this.#renew(id, ttlMs);
+      return this.set(id, Object.assign(stored, { cookie: session.cookie }));
     });
   }
 
@@ -431,11 +441,15 @@ export class MeshSessionStore extends Store {
     // A request restarts the lifetime. `expires` may still be the date of the session's last change.
     const restartedMs = req === undefined ? undefined : originalMaxAge;
     const expiresInMs = expires ? new Date(expires).getTime() - Date.now() : undefined;
-    const ttlMs = restartedMs ?? expiresInMs ?? maxAge ?? this.#ttlMs;
-    if (Number.isFinite(ttlMs)) return ttlMs;
-    throw new InvalidValueError(
-      `cookie must have a valid expiry, got ${inspect(expires ?? ttlMs)}`,
-    );
+    const givenMs: unknown = restartedMs ?? expiresInMs ?? maxAge ?? false;
+    // A browser-session cookie has null or `false` in all three fields.
+    const ttlMs = givenMs === false ? this.#ttlMs : givenMs;
+    if (typeof ttlMs !== "number" || (typeof expires === "string" && Number.isNaN(expiresInMs)))
+      throw new InvalidValueError(
+        `cookie must have a valid expiry, got ${inspect(expires ?? ttlMs)}`,
+      );
+    // A lifetime that ends after the largest date is NaN, which gets the longest TTL too.
+    return ttlMs < SESSION_TTL_MS_MAX ? ttlMs : SESSION_TTL_MS_MAX;
   }
 
   #run<T>(callback: Callback<T> | undefined, operation: () => T | Promise<T>): Promise<T | void> {
@@ -485,15 +499,29 @@ const ExistingObject = function (object: object) {
  */
 class StoredSession extends ExistingObject {
   #id = "";
+  #lifetimeMs = 0;
 
-  static mark(session: object, id: string): void {
-    if (#id in session) session.#id = id;
-    else if (Object.isExtensible(session)) new StoredSession(session).#id = id;
+  static mark(session: SessionData, id: string): void {
+    if (!(#id in session) && !Object.isExtensible(session)) return;
+    const marked = #id in session ? session : new StoredSession(session);
+    marked.#id = id;
+    marked.#lifetimeMs = lifetimeMsOf(session);
+  }
+
+  /** Returns whether the cookie's lifetime has changed since the session was loaded or saved. */
+  static hasNewLifetime(session: SessionData): boolean {
+    if (!(#id in session)) return false;
+    return Math.abs(lifetimeMsOf(session) - session.#lifetimeMs) > LIFETIME_DRIFT_MS_MAX;
   }
 
   static idOf(session: object): string | undefined {
     return #id in session ? session.#id : undefined;
   }
+}
+
+/** Returns the lifetime of a session's cookie, or 0 for a browser-session cookie. */
+function lifetimeMsOf({ cookie }: SessionData): number {
+  return typeof cookie?.originalMaxAge === "number" ? cookie.originalMaxAge : 0;
 }
 
 /** Passes a result to the callback, or returns it if there is none. */
