@@ -111,8 +111,13 @@ test.each(["io", "mesh"])("closing %s first ends requests and removes the server
     const b = await serverOn(meshes[1]);
     const fromA = a.io.serverSideEmitWithAck("ignored");
     const fromB = b.io.serverSideEmitWithAck("ignored").catch(String);
-    await (first === "io" ? b.io : meshes[1]).close();
+    // The simulation replaces only the timers of the mesh.
+    vi.useFakeTimers({ toFake: ["setTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const closed = (first === "io" ? b.io : meshes[1]).close();
     expect(await fromA).toEqual([]);
+    vi.advanceTimersByTime(2000);
+    await closed;
     await b.io.sockets.adapter.close();
     await (first === "io" ? meshes[1] : b.io).close();
     expect(await fromB).toBe("Error: the Socket.IO server is closed");
