@@ -1,5 +1,5 @@
 /**
- * A cache for Keyv 5 and 6, which keeps all namespaces in one mesh map of limited size.
+ * A cache for Keyv, which keeps all namespaces in one mesh map of limited size.
  *
  * @module
  */
@@ -49,7 +49,7 @@ const KEY_LENGTH_MAX = 7900;
 /** The caches that evict in response to the writes of other servers. */
 const WATCHED = new WeakSet<MeshMap<string>>();
 
-/** One write of a batch. Keyv 5 gives a `ttl`, and Keyv 6 an `expires`. */
+/** One write of a batch. */
 interface Write {
   readonly key: string;
   readonly value: string;
@@ -60,7 +60,7 @@ interface Write {
 }
 
 /**
- * Creates a Keyv instance on a {@linkcode MeshKeyvStore}. Prefer it to `new Keyv(store)`, because it
+ * Creates an instance of Keyv 5 or 6 on a {@linkcode MeshKeyvStore}. Prefer it to `new Keyv(store)`, because it
  * also handles two failures that Keyv hides from its store: a value that cannot be serialized, and a
  * malformed TTL, which Keyv 6 treats as no expiry. Both remove the key's old value.
  *
@@ -86,14 +86,12 @@ export function createKeyv(
 ): Keyv {
   const { sizeBytesMax, timeoutMs, onUnconfirmed, ...keyvOptions } = options;
   checkTtl(options.ttl);
-  return new CheckedKeyv(
-    new MeshKeyvStore(mesh, { sizeBytesMax, timeoutMs, onUnconfirmed }),
-    keyvOptions,
-  );
+  const Store = "KeyvMemoryAdapter" in keyv ? MeshKeyvStore : Keyv5Store;
+  return new CheckedKeyv(new Store(mesh, { sizeBytesMax, timeoutMs, onUnconfirmed }), keyvOptions);
 }
 
 /**
- * A Keyv store. Create one for each Keyv instance. A write that fails removes the old values of all
+ * A store for Keyv 6. Create one for each Keyv instance. A write that fails removes the old values of all
  * its keys, and Keyv emits the error. A full cache evicts the keys that were set longest ago.
  *
  * A serialized value over 100 KiB, or a key over 7,900 characters, is not cached. Its write removes
@@ -104,14 +102,13 @@ export function createKeyv(
  * is new or was paused catches up before any operation.
  */
 export class MeshKeyvStore extends EventEmitter {
-  /** Keyv 5 offers `iterator()` only for the dialects that it knows, although it uses none of them. */
-  readonly opts: Record<string, unknown> = { dialect: "redis" };
+  /** Tells Keyv to pass deadlines instead of TTLs. */
+  readonly capabilities = { expires: true } as const;
   /** The namespace, which Keyv assigns after construction. */
   namespace: string | undefined;
   readonly #map: MeshMap<string>;
   readonly #limit: SizeLimit;
   readonly #group: StoreGroup;
-  #isKeyv6 = false;
   #hasWarned = false;
 
   /** @throws InvalidValueError if an option is unknown or malformed. */
@@ -129,12 +126,17 @@ export class MeshKeyvStore extends EventEmitter {
   }
 
   /**
-   * Keyv 6 reads this before its first call, and then passes deadlines instead of TTLs. Keyv 5 never
-   * reads it, which is how the store tells them apart.
+   * Refuses Keyv 5, whose TTLs this store would take for deadlines. Only Keyv 5 reads the dialect,
+   * and it does so as soon as it is given a store.
    */
-  get capabilities(): { readonly expires: true } {
-    this.#isKeyv6 = true;
-    return { expires: true };
+  get opts(): { readonly dialect: string } {
+    return {
+      get dialect(): string {
+        throw new InvalidValueError(
+          "cannot use MeshKeyvStore with Keyv 5: upgrade keyv to 6, or use createKeyv(mesh)",
+        );
+      },
+    };
   }
 
   get(key: string): Promise<string | undefined> {
@@ -153,11 +155,9 @@ export class MeshKeyvStore extends EventEmitter {
     return this.#group.run(() => keys.map((key) => this.#map.has(this.#storedKey(key))));
   }
 
-  /** @param expiryMs A deadline if the store belongs to Keyv 6, and a TTL otherwise. */
-  async set(key: string, value: string, expiryMs?: number): Promise<boolean> {
-    const [isSet] = await this.setMany([
-      { key, value, [this.#isKeyv6 ? "expires" : "ttl"]: expiryMs },
-    ]);
+  /** @param expires Deadline in milliseconds since the Unix epoch. */
+  async set(key: string, value: string, expires?: number): Promise<boolean> {
+    const [isSet] = await this.setMany([{ key, value, expires }]);
     return isSet!;
   }
 
@@ -177,10 +177,9 @@ export class MeshKeyvStore extends EventEmitter {
     return this.#group.write(() => this.#delete(key));
   }
 
-  /** Returns whether each key existed, or for Keyv 5, whether any did. */
-  async deleteMany(keys: readonly string[]): Promise<boolean[] | boolean> {
-    const existed = await this.#group.write(() => keys.map((key) => this.#delete(key)));
-    return this.#isKeyv6 ? existed : existed.includes(true);
+  /** Returns whether each key existed. */
+  deleteMany(keys: readonly string[]): Promise<boolean[]> {
+    return this.#group.write(() => keys.map((key) => this.#delete(key)));
   }
 
   clear(): Promise<void> {
@@ -239,6 +238,24 @@ export class MeshKeyvStore extends EventEmitter {
 
   #delete(key: string): boolean {
     return this.#map.delete(this.#storedKey(key));
+  }
+}
+
+/** The store for Keyv 5, on which cache-manager 7 depends. */
+class Keyv5Store extends MeshKeyvStore {
+  /** Keyv 5 offers `iterator()` only for the dialects that it knows, although it uses none of them. */
+  override get opts(): { readonly dialect: string } {
+    return { dialect: "redis" };
+  }
+
+  override async set(key: string, value: string, ttl?: number): Promise<boolean> {
+    const [isSet] = await this.setMany([{ key, value, ttl }]);
+    return isSet!;
+  }
+
+  /** Returns whether any of the keys existed, although its type is that of Keyv 6. */
+  override async deleteMany(keys: readonly string[]): Promise<never> {
+    return (await super.deleteMany(keys)).includes(true) as never;
   }
 }
 

@@ -1,4 +1,4 @@
-/** Tests the options of `MeshRateLimitStore`. */
+/** Tests the options and windows of `MeshRateLimitStore`. */
 import { rateLimit } from "express-rate-limit";
 import { expect, test, vi } from "vitest";
 
@@ -20,6 +20,18 @@ test("limiters share counts only if they have the same prefix and window length"
     expect(stores.map((store) => store.increment("ann").totalHits)).toEqual([1, 2, 1, 1]);
     stores[0]!.resetAll();
     expect(stores.map((store) => store.get("ann")?.totalHits ?? 0)).toEqual([0, 0, 1, 1]);
+  }));
+
+test("windows end at multiples of windowMs, so a new client can get the limit twice in a row", () =>
+  simulateMesh(async (sim) => {
+    const mesh = await sim.open("a");
+    const store = new MeshRateLimitStore(mesh);
+    rateLimit({ windowMs: 60_000, store });
+    const hit = (): number => store.increment("ann").totalHits;
+    await sim.sleep(119_900 - (mesh.nowMs() % 60_000));
+    expect([hit(), hit()]).toEqual([1, 2]);
+    await sim.sleep(200);
+    expect([hit(), hit()]).toEqual([1, 2]);
   }));
 
 test.each([0, 10_000])("counts keys apart that differ in a lone surrogate at index %i", (index) =>

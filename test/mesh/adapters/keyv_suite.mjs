@@ -12,10 +12,19 @@ const { afterAll, expect, it } = test;
 const mesh = await Mesh.open();
 afterAll(() => mesh.close());
 
-for (const tests of [suite, keyvIteratorTests]) tests(test, Keyv, () => new MeshKeyvStore(mesh));
+// The suite gives the store to its own instances, which must not inherit a namespace.
+const createStore = () => Object.assign(createKeyv(mesh).store, { namespace: undefined });
+
+for (const tests of [suite, keyvIteratorTests]) tests(test, Keyv, createStore);
+
+it("refuses the store for Keyv 6, which would take a TTL for a deadline", () => {
+  const store = new MeshKeyvStore(mesh);
+  for (const use of [() => new Keyv(store), () => new Keyv({ store })])
+    expect(use).toThrow("upgrade keyv to 6, or use createKeyv(mesh)");
+});
 
 it("reads the third argument of set() as a TTL", async () => {
-  const keyv = new Keyv(new MeshKeyvStore(mesh));
+  const keyv = createKeyv(mesh);
   await keyv.set("day", 1, 86_400_000);
   await keyv.set("brief", 1, 1);
   await expect.poll(() => keyv.has("brief"), { timeout: 60_000 }).toBe(false);
@@ -23,7 +32,7 @@ it("reads the third argument of set() as a TTL", async () => {
 });
 
 it.each([NaN, Infinity, -1, "60"])("rejects the TTL %o and removes the old value", async (ttl) => {
-  const plain = new Keyv(new MeshKeyvStore(mesh), { throwOnErrors: true });
+  const plain = new Keyv(createStore(), { throwOnErrors: true });
   for (const keyv of [plain, createKeyv(mesh)]) {
     const entries = [{ key: "a", value: "new", ttl }];
     for (const write of [() => keyv.set("a", "new", ttl), () => keyv.setMany(entries)]) {

@@ -55,16 +55,18 @@ test.each(MALFORMED_TTLS)(
     }),
 );
 
-test("the store takes a deadline from Keyv 6, and a TTL from any other caller", () =>
+test("the store takes a deadline, also before it belongs to a Keyv instance", () =>
   simulateMesh(async (sim) => {
     const mesh = await sim.open("a");
     const store = new MeshKeyvStore(mesh);
-    await store.set("ttl", "1", TTL_MS);
-    await new Keyv(new MeshKeyvStore(mesh)).set("deadline", 1, TTL_MS);
-    await store.set("forever", "1", 0);
-    expect(await store.hasMany(["ttl", "deadline", "forever"])).toEqual([true, true, true]);
+    const keys = ["direct", "through Keyv", "forever", "past"];
+    await store.set("direct", "1", Date.now() + TTL_MS);
+    await new Keyv(new MeshKeyvStore(mesh)).set("through Keyv", 1, TTL_MS);
+    await store.set("forever", "1");
+    await store.set("past", "1", Date.now() - 200);
+    expect(await store.hasMany(keys)).toEqual([true, true, true, false]);
     await sim.sleep(TTL_MS + 1000);
-    expect(await store.hasMany(["ttl", "deadline", "forever"])).toEqual([false, false, true]);
+    expect(await store.deleteMany(keys)).toEqual([false, false, true, false]);
   }));
 
 /** Opens a cache on each of two servers, and waits until both can answer. */
