@@ -1,6 +1,6 @@
 /**
- * Explains the command lines that newcomers try for `run`, `sim` and `experiment`, and proposes the
- * one that they meant. Only a line that has been refused is examined, so no guess becomes an alias.
+ * Explains the command lines that newcomers try, mostly for `run`, `sim` and `experiment`, and proposes
+ * the one that they meant. Only a line that has been refused is examined, so no guess becomes an alias.
  *
  * @module
  */
@@ -39,6 +39,9 @@ const COMMANDS = new Map([
   ["simulation", "sim"],
   ["experiment", "experiment"],
 ]);
+
+/** The commands that have `--compat`, whose opposite needs no option. */
+const CHECKING_COMMANDS = ["test", "glomers", "check"];
 
 /** The names that other tools and papers have for an option. */
 const SYNONYMS = new Map([
@@ -99,6 +102,8 @@ export async function explainGuess(
 ): Promise<string | undefined> {
   if (word === "playground")
     return "'playground' takes no arguments: choose the protocol and its settings in the page";
+  if (CHECKING_COMMANDS.includes(word) && hasStrictFlag(args))
+    return `unknown option '--strict': '${word}' is strict by default, so omit it; --compat gives the verdict of the original checkers`;
   // No command has a dot in its name, so no command is mistaken for a file.
   const isProtocol =
     PROTOCOL_NAMES.includes(withoutParameters(word)) ||
@@ -136,6 +141,11 @@ export async function explainGuess(
     );
   if (problems.length === 0) return undefined;
   return [...problems, ...(await propose(line))].join("; ");
+}
+
+/** Ignores the arguments after `--`, which belong to the nodes. */
+function hasStrictFlag(args: readonly string[]): boolean {
+  return args.find((arg) => /^--(strict(=.*)?)?$/.test(arg))?.startsWith("--strict") === true;
 }
 
 function parseLine(command: Command, args: readonly string[], load: LoadCommand): Line {

@@ -53,10 +53,10 @@ jobs:
           cache: npm
       - name: Real time, official settings
         run: npm run glomers -- --only "${{ matrix.row }}"
-      - name: Twenty seeds in virtual time, strict
-        run: npm run glomers -- --only "${{ matrix.row }}" --virtual --strict --seeds 20
+      - name: Twenty seeds in virtual time
+        run: npm run glomers -- --only "${{ matrix.row }}" --virtual --seeds 20
       - name: Twenty seeds with extra faults
-        run: npm run glomers -- --only "${{ matrix.row }}" --virtual --strict --seeds 20 --nemesis partition,one-way,kill,pause --loss 0.1 --duplicate 0.1
+        run: npm run glomers -- --only "${{ matrix.row }}" --virtual --seeds 20 --nemesis partition,one-way,kill,pause --loss 0.1 --duplicate 0.1
       - name: Upload results on failure
         if: failure()
         uses: actions/upload-artifact@v5

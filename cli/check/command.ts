@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Command, InvalidArgumentError, Option } from "commander";
+import { Command, InvalidArgumentError } from "commander";
 import { HISTORY_MODELS } from "../../workbench/maelstrom/history/options.ts";
 import { type Json, parseJson } from "../../lib/json.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
@@ -22,7 +22,6 @@ export function checkCommand(): Command {
       `data type that the clients operated on: ${Object.keys(HISTORY_MODELS).join(", ")}, a workload of hearsay test, or a file that exports your own model`,
     )
     .option("--compat", "give the original checker's verdict, which accepts some violations")
-    .addOption(new Option("--strict", "the default").hideHelp())
     .option(
       "--ignore-fields <names>",
       "comma-separated event fields that do not affect the verdict",

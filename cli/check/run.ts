@@ -46,7 +46,6 @@ export interface CheckFlags {
   readonly allowNegativeBalances?: boolean;
   readonly groupSize?: number;
   readonly compat?: boolean;
-  readonly strict?: boolean;
   readonly ignoreFields?: readonly string[];
   /** Time limit per file. */
   readonly timeoutMs?: number;

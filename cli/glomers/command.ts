@@ -12,7 +12,6 @@ import {
   compatOption,
   nemesisOption,
   nemesisIntervalOption,
-  strictOption,
 } from "../maelstrom/command.ts";
 import { NodeTestCommand } from "../maelstrom/arguments.ts";
 import { rate } from "../shared/values.ts";
@@ -22,7 +21,6 @@ import { parseSeed, seedsOption } from "../shared/seed_flags.ts";
 const WORKBENCH_ONLY_OPTIONS = [
   "module",
   "virtual",
-  "strict",
   "compat",
   "seeds",
   "seed",
@@ -55,7 +53,6 @@ export function glomersCommand(): Command {
       "your solution as a TypeScript or JavaScript module, run in virtual time",
     )
     .option("--virtual", "run the bundled solutions in virtual time (much faster)")
-    .addOption(strictOption())
     .addOption(compatOption())
     .option("--seed <text>", "random seed, an integer (default: random)", parseSeed)
     .addOption(seedsOption("a random seed"))
@@ -97,7 +94,7 @@ Pass --eager to your nodes:
 
 Run the bundled solutions in real time (ten minutes), or in virtual time:
   hearsay glomers
-  hearsay glomers --virtual --strict --seeds 20
+  hearsay glomers --virtual --seeds 20
 
 Show a challenge's settings:
   hearsay glomers --only 3d --print-maelstrom

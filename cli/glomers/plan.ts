@@ -13,16 +13,16 @@ import { testCommand } from "../maelstrom/command.ts";
 import { planOf, type TestFlags } from "../maelstrom/request.ts";
 
 export interface RowRequest extends FaultScenario {
-  readonly strict?: boolean;
+  readonly compat?: boolean;
   readonly delivery: DeliveryMode;
 }
 
 /** Returns the test plan for a challenge and seed, including any additional faults. */
 export function planForChallenge(row: Challenge, seed: string, request: RowRequest): TestPlan {
-  const { strict = false, delivery } = request;
+  const { compat = false, delivery } = request;
   const { args: defaultArgs = [], exactArgs = defaultArgs } = row;
   const args = delivery === "exact" ? exactArgs : defaultArgs;
-  const plan = planOf({ ...parseChallengeFlags(row), strict, delivery }, args, seed);
+  const plan = planOf({ ...parseChallengeFlags(row), compat, delivery }, args, seed);
   const expectations = plan.expectations.map((each) => ({
     ...each,
     label: TARGET_LABELS[each.metric] ?? each.metric,

@@ -87,7 +87,7 @@ export function rerunCommand(
   const parts = [ownCommand(), "glomers --only", id, "--seed", shellQuote(seed)];
   if (hasSolution(flags)) parts.push(programFlag(flags));
   if (flags.virtual === true) parts.push("--virtual");
-  if (flags.strict === true) parts.push("--strict");
+  if (flags.compat === true) parts.push("--compat");
   if (delivery === "exact") parts.push("--delivery", delivery);
   if (nemesis.length > 0) parts.push("--nemesis", nemesis.join(","));
   if (nemesisIntervalMs !== undefined)
@@ -140,10 +140,10 @@ export function reportGlomers(
 }
 
 function formatHeading(results: readonly ChallengeResult[], flags: SeededFlags): string {
-  const { seeds, seed, strict } = flags;
+  const { seeds, seed, compat } = flags;
   const time = isVirtual(flags) ? "virtual" : "real";
   const seedText = seeds === 1 ? `seed ${seed}` : `seeds ${seed} to ${seed + seeds - 1}`;
-  const mode = strict === true ? ", strict mode" : "";
+  const mode = compat === true ? ", compat mode" : "";
   const warned = results.filter((result) => challengeWarnings(result).length > 0);
   const note =
     warned.length === 0 ? "" : `; warnings for ${formatList(warned.map(({ row }) => row.id))}`;
@@ -286,7 +286,7 @@ function asJson(results: readonly ChallengeResult[], flags: SeededFlags): object
   return {
     "valid?": verdictOfAll(results),
     time: isVirtual(flags) ? "virtual" : "real",
-    checkMode: flags.strict === true ? "strict" : "compat",
+    checkMode: flags.compat === true ? "compat" : "strict",
     delivery: flags.delivery,
     seed: flags.seed,
     seeds: flags.seeds,
@@ -321,17 +321,20 @@ function asJson(results: readonly ChallengeResult[], flags: SeededFlags): object
             met,
           }),
         ),
-        failed: failed.map(({ seed, valid, problem, directory, loggedErrors }) => ({
-          seed,
-          "valid?": valid,
-          anomaly: problem?.anomaly ?? null,
-          what: problem?.what ?? null,
-          directory: directory ?? null,
-          report: directory === undefined ? null : reportPath(directory),
-          loggedErrors,
-          again: rerunCommand(flags, row, seed),
-          sameAs: hasSolution(flags) ? testCommandOf(row, seed, flags) : null,
-        })),
+        failed: failed.map(
+          ({ seed, valid, maelstromVerdict, problem, directory, loggedErrors }) => ({
+            seed,
+            "valid?": valid,
+            "maelstrom-verdict": maelstromVerdict,
+            anomaly: problem?.anomaly ?? null,
+            what: problem?.what ?? null,
+            directory: directory ?? null,
+            report: directory === undefined ? null : reportPath(directory),
+            loggedErrors,
+            again: rerunCommand(flags, row, seed),
+            sameAs: hasSolution(flags) ? testCommandOf(row, seed, flags) : null,
+          }),
+        ),
       };
     }),
   };

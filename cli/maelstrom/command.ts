@@ -101,7 +101,6 @@ export function testCommand(): Command {
       plan.maxWritesPerKey,
     )
     .optionsGroup("Checks:")
-    .addOption(strictOption())
     .addOption(compatOption())
     .option(
       "--consistency-models <names>",
@@ -144,7 +143,7 @@ Examples:
   hearsay test -w echo --module ./echo.ts --node-count 1
   hearsay test -w broadcast --bin ./node --node-count 25 --latency 100ms \\
     --rate 100 --expect "servers.msgs-per-op<30,p50<400ms,max<600ms"
-  hearsay test -w g-set --module ./set.ts --nemesis partition,kill --strict
+  hearsay test -w g-set --module ./set.ts --nemesis partition,kill
   hearsay test -w kafka --module ./kafka.ts --seeds 100
   hearsay test --replay store/latest/case.json
 
@@ -170,13 +169,8 @@ Exit codes: 0 valid; 1 invalid; 2 unusable arguments or input; 3 inconclusive;
   return command;
 }
 
-export const strictOption = (): Option =>
-  new Option("--strict", "also detect violations that Maelstrom's checkers miss").conflicts(
-    "compat",
-  );
-
-/** Names the default mode, so that a script can pass either mode to `test`, `glomers` and `check`. */
-export const compatOption = (): Option => new Option("--compat").hideHelp();
+export const compatOption = (): Option =>
+  new Option("--compat", "give Maelstrom's verdict, which accepts some violations");
 
 export const nemesisOption = (): Option =>
   new Option(

@@ -58,7 +58,7 @@ export interface TestFlags
   readonly availability?: string;
   readonly consistencyModels: string;
   readonly expect?: string;
-  readonly strict?: boolean;
+  readonly compat?: boolean;
   readonly testCount?: number;
   /** Directory in which to save results, or `false` to disable saving. */
   readonly store: string | false;
@@ -97,7 +97,7 @@ export function planOf(flags: TestFlags, args: readonly string[], seed: string):
     keyCount: flags.keyCount,
     maxTxnLength: flags.maxTxnLength,
     maxWritesPerKey: flags.maxWritesPerKey,
-    checkMode: flags.strict === true ? "strict" : "compat",
+    checkMode: flags.compat === true ? "compat" : "strict",
     expectations: flags.expect === undefined ? [] : parseExpectations(flags.expect),
   };
 }

@@ -284,7 +284,8 @@ class TestCommand {
 function requireCheckableModels({ consistencyModels, checkMode }: TestPlan): void {
   for (const model of consistencyModels) {
     if (LEVELS.has(model)) continue;
-    if (checkMode === "strict") throw new UserError(unsupportedModelMessage(model), 2);
+    if (checkMode === "strict")
+      throw new UserError(`${unsupportedModelMessage(model)}; only --compat accepts others`, 2);
     const extent = isCheckable(model) ? "is checked only in part" : "checks almost nothing";
     const advice = "for transactions, use an isolation level such as strict-serializable";
     printNotice(`warning: --consistency-models ${model} ${extent}; ${advice}`);

@@ -10,6 +10,7 @@ import { type Verdict, worst } from "../../workbench/checkers/history.ts";
 import { messagesPerOperation } from "../../workbench/maelstrom/record/net_tally.ts";
 import type { TestOutcome } from "../../workbench/maelstrom/record/record.ts";
 import {
+  maelstromNotes,
   type SeedEvidence,
   seedEvidence,
   totalEvidence,
@@ -97,6 +98,7 @@ export function reportSweep(
       done: rows.length,
       passed,
       warnings,
+      notes: maelstromNotes(rows),
       evidence,
       figures: spreads,
       failed,
@@ -110,7 +112,7 @@ export function reportSweep(
   const worstWarning = (warned.find(({ hasViolations }) => hasViolations) ?? warned[0])?.warning;
   if (worstWarning !== undefined) lines[0] += `: ${worstWarning}`;
   lines[0] = styled(colorOf(verdict, warned.length > 0), lines[0]!, process.stdout);
-  lines.push(...failures(rows), ...warningLines(warned));
+  lines.push(...maelstromNotes(rows), ...failures(rows), ...warningLines(warned));
   lines.push(...evidenceLines(evidence, verdict), ...metricLines(spreads));
   printText(`${lines.join("\n")}\n`);
   return verdict;

@@ -73,7 +73,7 @@ export interface TestPlan {
   readonly expectations: readonly Expectation[];
 }
 
-/** The default test plan, which matches Maelstrom's defaults. */
+/** The default test plan, which matches Maelstrom's defaults except for its strict checks. */
 export const DEFAULT_PLAN: TestPlan = {
   workload: "lin-kv",
   nodes: ["n1", "n2", "n3", "n4", "n5"],
@@ -92,7 +92,7 @@ export const DEFAULT_PLAN: TestPlan = {
   keyCount: undefined,
   maxTxnLength: 4,
   maxWritesPerKey: 16,
-  checkMode: "compat",
+  checkMode: "strict",
   expectations: [],
 };
 

@@ -57,6 +57,8 @@ export interface RunSummary {
   readonly verdict: Verdict | "unfinished";
   /** The reason why the verdict is not a plain pass, if there is one. */
   readonly warning: string | undefined;
+  /** Maelstrom's verdict, if the run was checked strictly and it differs. */
+  readonly maelstromVerdict?: Verdict | undefined;
   readonly plan: Partial<TestPlan>;
   readonly msgsPerOp: number | undefined;
 }
@@ -133,17 +135,21 @@ async function summaryOf(
   const path = join(dir, workload, name);
   const plan = (await readObject(join(path, "plan.json"))) as Partial<TestPlan>;
   const results = await readObject(join(path, "results.json"));
-  const valid = results["valid?"];
   const net = objectOf(results["net"]);
   const msgsPerOp = objectOf(net["servers"])["msgs-per-op"];
   return {
     name,
     workload,
-    verdict: valid === true || valid === false || valid === "unknown" ? valid : "unfinished",
+    verdict: verdictOf(results["valid?"]) ?? "unfinished",
+    maelstromVerdict: verdictOf(results["maelstrom-verdict"]),
     warning: typeof results["warning"] === "string" ? results["warning"] : undefined,
     plan,
     msgsPerOp: typeof msgsPerOp === "number" ? msgsPerOp : undefined,
   };
+}
+
+function verdictOf(value: unknown): Verdict | undefined {
+  return typeof value === "boolean" || value === "unknown" ? value : undefined;
 }
 
 /** Reads a JSON object. Returns `{}` on failure, since the run may still be in progress. */

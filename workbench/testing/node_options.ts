@@ -35,8 +35,8 @@ export interface TestNodeOptions {
   readonly faults?: FaultPlan;
   /** Models that transactions must satisfy. @default ["strict-serializable"] */
   readonly consistencyModels?: readonly ConsistencyModel[];
-  /** Whether to also detect violations that Maelstrom's checkers miss. @default false */
-  readonly strict?: boolean;
+  /** Whether to return Maelstrom's verdict, which accepts some violations. @default false */
+  readonly compat?: boolean;
   /** Stops the test and its nodes. */
   readonly signal?: AbortSignal;
 }

@@ -9,6 +9,7 @@ import { tryParsePlan } from "../../lib/faults/parse_plan.ts";
 import { NO_FAULTS } from "../../lib/faults/plan.ts";
 import { locateIssue } from "../../lib/simulation/replay_file.ts";
 import { LEVELS } from "../checkers/transactions/levels.ts";
+import { STRICT_IS_DEFAULT } from "../maelstrom/history/options.ts";
 import { findFaultPlanProblem } from "../maelstrom/network/fault_plan_problem.ts";
 import { DEFAULT_PLAN, FAULT_KINDS, type TestPlan, WORKLOADS } from "../maelstrom/plan.ts";
 import type { TestNodeOptions } from "./node_options.ts";
@@ -29,7 +30,7 @@ const OPTIONS = z.strictObject({
     .array(z.enum([...LEVELS.keys()]))
     .min(1)
     .default([...DEFAULT_PLAN.consistencyModels]),
-  strict: z.boolean().default(false),
+  compat: z.boolean().default(false),
 });
 
 /**
@@ -38,12 +39,13 @@ const OPTIONS = z.strictObject({
  * @throws InvalidValueError if an option is unknown or invalid.
  */
 export function planOf(options: Omit<TestNodeOptions, "signal">, isVirtual: boolean): TestPlan {
+  if ("strict" in options) throw new InvalidValueError(STRICT_IS_DEFAULT);
   const parsed = OPTIONS.safeParse(options);
   if (!parsed.success) {
     const issue = parsed.error.issues[0]!;
     throw invalidOption(locateIssue(issue, options, "options").field, issue.message);
   }
-  const { nodeCount, concurrency, latencyMs, nemesis, nemesisIntervalMs, strict, ...rest } =
+  const { nodeCount, concurrency, latencyMs, nemesis, nemesisIntervalMs, compat, ...rest } =
     parsed.data;
   const nodes = Array.from({ length: nodeCount }, (_, i) => `n${i}`);
   const faults = tryParsePlan(rest.faults);
@@ -58,7 +60,7 @@ export function planOf(options: Omit<TestNodeOptions, "signal">, isVirtual: bool
     concurrency: concurrency ?? nodeCount,
     latency: { ...DEFAULT_PLAN.latency, meanMs: latencyMs },
     nemesis: { faults: nemesis, intervalMs: nemesisIntervalMs },
-    checkMode: strict ? "strict" : "compat",
+    checkMode: compat ? "compat" : "strict",
   };
 }
 

@@ -21,12 +21,11 @@ export interface TestNodeResult {
   readonly anomalies: readonly Anomaly[];
   /** The outcomes of the operations, their errors, and the effects of each requested fault. */
   readonly evidence: RunEvidence;
-  /**
-   * Set if a run that is not invalid is still no plain pass, because strict mode would not accept
-   * it. Pass `strict: true` to make `valid` reflect that.
-   */
+  /** The verdict that Maelstrom's checkers give the same run, if it differs from `valid`. */
+  readonly maelstromVerdict: Verdict | undefined;
+  /** With `compat`: why strict mode would not accept a run that is not invalid. */
   readonly warning: string | undefined;
-  /** Violations that only strict mode rejects. Empty in strict mode, which lists them as anomalies. */
+  /** With `compat`: the violations that only strict mode rejects. */
   readonly strictViolations: readonly Anomaly[];
   /** The text report, suitable as an assertion message. */
   readonly explanation: string;
@@ -73,6 +72,7 @@ export async function testNode(
     valid: outcome.valid,
     anomalies: outcome.problems,
     evidence: outcome.evidence,
+    maelstromVerdict: outcome.maelstromVerdict,
     warning: outcome.warning,
     strictViolations: outcome.strictViolations,
     explanation: failureReport(outcome),

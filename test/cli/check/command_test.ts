@@ -83,7 +83,7 @@ describe("verdicts", () => {
     ["unfinished writes", "cas-register", (v) => pending("write", 2) + WRITE + read(v), "2", "3"],
     [
       "a null initial value",
-      "cas-register --strict --initial-value null",
+      "cas-register --initial-value null",
       (v) => read(v) + WRITE + read("1"),
       "nil",
       '""',
@@ -190,7 +190,6 @@ describe("errors", () => {
     ["counter --initial-value 0", "--initial-value does not apply"],
     ["cas-register -c serializable", "--consistency-models does not apply"],
     ["mutex --report .", "cannot write .: is a directory"],
-    ["mutex --strict --compat", "--compat contradicts --strict"],
     ["list-append -c prefix", "cannot check the consistency model"],
   ])("rejects the options %s", async (args, message) => {
     const { code, stderr } = await check(args, "");

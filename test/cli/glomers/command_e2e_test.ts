@@ -184,10 +184,10 @@ describe("Matrix in virtual time", () => {
 describe("hearsay glomers", () => {
   it("prints the results table and exits with code 0 when all challenges pass", async () => {
     const cwd = tempDirectory();
-    const args = "glomers --only 1 --virtual --strict --seeds 3 --seed 1".split(" ");
+    const args = "glomers --only 1 --virtual --compat --seeds 3 --seed 1".split(" ");
     const { code, stdout, stderr } = await hearsay(args, { cwd });
     expect(stderr).toBe("");
-    expect(stdout).toMatch(/^1 test in virtual time, seeds 1 to 3, strict mode\ntest/);
+    expect(stdout).toMatch(/^1 test in virtual time, seeds 1 to 3, compat mode\ntest/);
     expect(stdout).toMatch(/^1 +echo +valid +3\/3 +0 /m);
     expect(stdout).toMatch(/\n1 of 1 test passed\n$/);
     expect(code).toBe(0);
@@ -249,7 +249,7 @@ describe("hearsay glomers", () => {
       ["--nemesis", "rain"],
       /Expected a comma-separated list of faults\. Valid faults are: partition, one-way, kill, pause/,
     ],
-    [["--strict", "--compat"], /cannot be used with/],
+    [["--print-maelstrom", "--compat"], /cannot be used with/],
     [["--bin", "sh"], /cannot grade sh: name its challenges, as in --only 3d/],
     [["--bin", "sh", "--only", "5c-all"], /"5c-all" is not an official challenge/],
     [["--bin", "sh", "--virtual"], /cannot be used with/],

@@ -115,9 +115,9 @@ describe("results table", () => {
   });
 
   it("shows how many seeds passed when a challenge is run with several seeds", () => {
-    const flags = { ...FLAGS, seeds: 2, virtual: true, strict: true };
+    const flags = { ...FLAGS, seeds: 2, virtual: true, compat: true };
     const text = report([result("1", 2, good("7"), bad("8"))], flags);
-    expect(text).toMatch(/^1 test in virtual time, seeds 7 to 8, strict mode\n/);
+    expect(text).toMatch(/^1 test in virtual time, seeds 7 to 8, compat mode\n/);
     expect(text).toMatch(/^1 +echo +invalid +1\/2 /m);
     expect(text).toContain("Each metric is the worst value across the test's seeds.");
   });
@@ -160,14 +160,14 @@ describe("failure details", () => {
       ...FLAGS,
       seeds: 20,
       virtual: true,
-      strict: true,
+      compat: true,
       nemesis: ["kill", "pause"] as const,
       nemesisIntervalMs: 2000,
       loss: 0.1,
       duplicate: 0.2,
     };
     expect(rerunCommand(flags, { id: "4" }, "9")).toBe(
-      "hearsay glomers --only 4 --seed 9 --virtual --strict --nemesis kill,pause --nemesis-interval 2s --loss 0.1 --duplicate 0.2",
+      "hearsay glomers --only 4 --seed 9 --virtual --compat --nemesis kill,pause --nemesis-interval 2s --loss 0.1 --duplicate 0.2",
     );
     expect(rerunCommand({ ...FLAGS, delivery: "exact" }, { id: "3d" }, "9")).toBe(
       "hearsay glomers --only 3d --seed 9 --delivery exact",
@@ -177,10 +177,10 @@ describe("failure details", () => {
 
 describe("resumeCommand()", () => {
   it("returns a command that runs only the unfinished challenges", () => {
-    const flags = { ...FLAGS, seeds: 2, virtual: true };
+    const flags = { ...FLAGS, seeds: 2, virtual: true, compat: true };
     const rows = [result("1", 2, good("7"), good("8")), result("2", 2, good("7")), result("3a", 2)];
     expect(resumeCommand(rows, flags)).toBe(
-      "hearsay glomers --only 2,3a --seed 7 --virtual --seeds 2",
+      "hearsay glomers --only 2,3a --seed 7 --virtual --compat --seeds 2",
     );
     expect(resumeCommand(rows.slice(0, 1), flags)).toBe(undefined);
   });
@@ -194,7 +194,7 @@ describe("--json", () => {
     expect(parsed).toMatchObject({
       "valid?": false,
       time: "real",
-      checkMode: "compat",
+      checkMode: "strict",
       seed: 7,
       seeds: 2,
       rows: [

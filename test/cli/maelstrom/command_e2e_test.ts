@@ -54,8 +54,9 @@ it("--log-stderr prints the lines of each node without control characters", asyn
   expect(stderr).not.toContain("\x07");
 });
 
-describe("a violation that only strict mode rejects", () => {
+describe("with --compat, a violation that only strict mode rejects", () => {
   const args = [
+    "--compat",
     "--module",
     join(NODES, "broken/g_set_invents.ts"),
     "-w",
@@ -114,7 +115,9 @@ describe("hearsay test --module", () => {
   });
 
   it("names the options that it ignores and what compat mode does not check", async () => {
-    const flags = "-w kafka --node-count 1 --time-limit 2 --seed 1 --key-count 2".split(" ");
+    const flags = "-w kafka --node-count 1 --time-limit 2 --seed 1 --key-count 2 --compat".split(
+      " ",
+    );
     const unused = "--consistency-models serializable --nemesis-interval 1".split(" ");
     const { stdout, stderr } = await runTest(...flags, ...unused, "--module", correctNode("kafka"));
     expect(stderr.match(/(?<=ignoring )[\w-]+/g)).toEqual([
@@ -128,6 +131,7 @@ describe("hearsay test --module", () => {
     const flags = "-w txn-list-append --time-limit 2 --consistency-models linearizable".split(" ");
     const { code, stdout, stderr } = await runTest(
       ...flags,
+      "--compat",
       "--seed",
       "1",
       "--module",
@@ -136,7 +140,7 @@ describe("hearsay test --module", () => {
     expect(stderr).toContain("linearizable checks almost nothing");
     expect(stdout).toMatch(/^VALID WITH WARNINGS[^]*no complete check/);
     expect(code).toBe(0);
-    const strict = await runTest(...flags, "--strict", "--module", correctNode("txn_list_append"));
+    const strict = await runTest(...flags, "--module", correctNode("txn_list_append"));
     expect(strict.stderr).toContain("cannot check the consistency model");
     expect(strict.code).toBe(2);
   });
@@ -193,12 +197,7 @@ describe("hearsay test --module", () => {
   it("shrinks a failing fault plan to the rules that cause the failure", async () => {
     const deaf = { kind: "deaf", robots: ["n1"], afterMs: 500 };
     const faults = JSON.stringify({ rules: [{ kind: "slow", delayMs: 3 }, deaf] });
-    const { stdout, cwd } = await runTest(
-      ...LOSSY_BROADCAST.slice(0, -2),
-      "--faults",
-      faults,
-      "--strict",
-    );
+    const { stdout, cwd } = await runTest(...LOSSY_BROADCAST.slice(0, -2), "--faults", faults);
     expect(stdout).toContain("drop all messages to n1, after 500 ms");
     const { plan } = JSON.parse(readFileSync(join(cwd, "store/latest/case.json"), "utf8"));
     expect(plan.faults.rules).toMatchObject([{ kind: "deaf", robots: ["n1"] }]);
@@ -499,12 +498,12 @@ describe("usage", () => {
     ]),
     [["--bin", "x", "-nemesis=partition"], /did you mean --nemesis\?/],
     [["--bin", "x", "--nemesis partition"], /--nemesis/],
-    [["--bin", "x", "strict"], /did you mean --strict\?/],
+    [["--bin", "x", "compat"], /did you mean --compat\?/],
     [["--bin", "x", "partition"], /unexpected argument "partition"/],
     [["--nemesis", "partition", "kill", "--bin", "x"], /unexpected argument "kill"/],
     [["--module", "x", "fast"], /"fast": arguments for the nodes go after --/],
-    [["--bin", "x", "--seed", "--strict"], /--seed needs a value, got the flag "--strict"/],
-    [["--replay", "case.json", "--strict"], /cannot use --strict with --replay/],
+    [["--bin", "x", "--seed", "--compat"], /--seed needs a value, got the flag "--compat"/],
+    [["--replay", "case.json", "--compat"], /cannot use --compat with --replay/],
     [["--expect", "p50!400", "--bin", "x"], /each entry must be a metric/],
     [["--nodes", "a,c7", "--bin", "x"], /must be unique.*got "c7"/],
     [["--nodes-file", "nothing.txt", "--bin", "x"], /--nodes-file nothing\.txt: ENOENT/],

@@ -37,7 +37,7 @@ function read(value: unknown): Lie {
 
 async function verdictsOf(lie: Lie): Promise<unknown[]> {
   const program: NodeProgram = (node) => linKv(lie(node));
-  const options = { nodeCount: 1, concurrency: 2, rate: 100, timeLimitMs: 3000, strict: true };
+  const options = { nodeCount: 1, concurrency: 2, rate: 100, timeLimitMs: 3000 };
   const { valid, history } = await testNode(program, { workload: "lin-kv", ...options });
   return [valid, checkHistory(history, { model: "lin-kv" }).valid];
 }

@@ -397,7 +397,7 @@ describe("testNode", () => {
     ["the nodes sent each other no messages", echo, { nemesis: ["partition"] }],
     ["the nodes sent each other no messages", echo, rule({ kind: "loss", rate: 1 })],
   ])("only notes a fault that does not apply: %s (%#)", async (reason, node, options) => {
-    const result = await testNode(node, { ...ECHO, ...options, strict: true });
+    const result = await testNode(node, { ...ECHO, ...options });
     expect(result).toMatchObject({ valid: true, warning: undefined });
     expect(result.explanation).toMatch(new RegExp(`note +".*" does not apply: ${reason}`));
   });
@@ -412,7 +412,6 @@ describe("testNode", () => {
     const { valid, explanation } = await testNode(readOnly, {
       ...ECHO,
       workload: "txn-list-append",
-      strict: true,
     });
     expect(valid).toBe("unknown");
     expect(explanation).toContain("no update succeeded");

@@ -65,7 +65,6 @@ function testEcho(respond: string, options: Partial<TestNodeOptions> = {}) {
     nodeCount: 1,
     rate: 50,
     timeLimitMs: 3000,
-    strict: true,
   } as const;
   return testNode(process.execPath, { ...plan, args: ["-e", source], ...options });
 }

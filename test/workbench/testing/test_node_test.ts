@@ -9,7 +9,7 @@ test("finds a bug only under faults, identically in concurrent runs", async () =
   const options = { workload: "broadcast", timeLimitMs: 5000 } as const;
   const lossy = { ...options, faults: { rules: [{ kind: "loss", rate: 0.8 }] } } as const;
   const [healthy, first, second] = await Promise.all(
-    [options, lossy, lossy].map((each) => testNode(noRetry, { ...each, strict: true })),
+    [options, lossy, lossy].map((each) => testNode(noRetry, { ...each })),
   );
   expect(healthy!.valid).toBe(true);
   expect(first).toMatchObject({ valid: false, explanation: expect.stringMatching(/^INVALID/) });

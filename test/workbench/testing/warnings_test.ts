@@ -72,7 +72,7 @@ test("all nemesis faults together are exercised", async () => {
 });
 
 describe.each(["kill", "pause"] as const)("echo under %s", (fault) => {
-  const options = { ...ECHO, nemesis: [fault], timeLimitMs: 60_000, rate: 5, strict: true };
+  const options = { ...ECHO, nemesis: [fault], timeLimitMs: 60_000, rate: 5 };
 
   test("does not blame a correct node for the requests that it missed", async () => {
     const { valid, explanation, history } = await testNode(echo, options);
@@ -130,12 +130,12 @@ describe("responses", () => {
     ["contradictory response", twice(() => ({ type: "error", code: 14 })), {}],
     ["never received the request", guessing, { workload: "unique-ids", nodeCount: 2 }],
   ])(
-    "a wrong one is a warning, and invalid in strict mode: %s (%#)",
+    "a wrong one is invalid, and a warning in compat mode: %s (%#)",
     async (reason, node, options) => {
-      const compat = await testNode(node, { ...ECHO, ...options });
+      const compat = await testNode(node, { ...ECHO, ...options, compat: true });
       expect(compat).toMatchObject({ valid: true, warning: expect.stringMatching(/^strict mode/) });
       expect(compat.strictViolations[0]?.what).toContain(reason);
-      expect((await testNode(node, { ...ECHO, ...options, strict: true })).valid).toBe(false);
+      expect((await testNode(node, { ...ECHO, ...options })).valid).toBe(false);
     },
   );
 
@@ -143,7 +143,6 @@ describe("responses", () => {
     const { valid, history } = await testNode(sloppy, {
       ...ECHO,
       workload: "unique-ids",
-      strict: true,
     });
     expect(valid).toBe(false);
     const strict = checkHistory(history, { model: "unique-ids" });
@@ -156,7 +155,7 @@ describe("responses", () => {
 
   test("another node may answer a forwarded request, even twice", async () => {
     const duplicate = rule({ kind: "duplicate", rate: 0.5, copies: 1 });
-    const result = await testNode(forwarding, { ...ECHO, ...duplicate, strict: true });
+    const result = await testNode(forwarding, { ...ECHO, ...duplicate });
     expect(result).toMatchObject({ valid: true, warning: undefined });
   });
 });

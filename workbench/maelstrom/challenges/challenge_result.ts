@@ -4,7 +4,7 @@
  * @module
  */
 import { type Verdict, worst } from "../../checkers/history.ts";
-import { type SeedEvidence, seedEvidence } from "../report/coverage.ts";
+import { maelstromNotes, type SeedEvidence, seedEvidence } from "../report/coverage.ts";
 import type { ExpectationResult } from "../expectation.ts";
 import { type LoggedError, loggedErrors } from "../report/failure_summary.ts";
 import { metricsOf } from "../report/metrics.ts";
@@ -101,9 +101,9 @@ export function challengeWarnings(result: ChallengeResult): string[] {
   return [...new Set(result.done.flatMap(({ warning }) => warning ?? []))];
 }
 
-/** Describes the targets and requested faults that were left out of a challenge. */
+/** Describes differing verdicts of Maelstrom, and the targets and faults that were left out. */
 export function challengeNotes({ row, skipped, done }: ChallengeResult): string[] {
-  const notes: string[] = [];
+  const notes = maelstromNotes(done);
   if (
     row.target !== undefined &&
     done.some(({ valid, targets }) => valid === true && targets.length === 0)

@@ -81,8 +81,6 @@ export interface CheckOptions<State = unknown> {
    * @default false
    */
   readonly compat?: boolean;
-  /** The opposite of `compat`, as in `testNode`. @default true */
-  readonly strict?: boolean;
   /** Event fields that do not affect the verdict. An unknown field is otherwise an error. */
   readonly ignoreFields?: readonly string[];
   /** Milliseconds after which the check stops with the verdict `"unknown"`. @default no limit */
@@ -119,6 +117,10 @@ export const WORKLOAD_MODELS = {
   "txn-rw-register": "rw-register",
 } as const satisfies Record<string, ModelName>;
 
+/** The error message for the option `strict`, which a caller may expect as the opposite of `compat`. */
+export const STRICT_IS_DEFAULT =
+  "unknown option strict: checks are strict by default, and compat: true gives the verdict of the original checkers";
+
 /** The longest delay that Node's timers support. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
@@ -129,9 +131,10 @@ const TIMEOUT_MS_MAX = 2 ** 31 - 1;
  * @throws InvalidValueError if a name is unknown or an option does not apply to the model.
  */
 export function resolveOptions(
-  { model: given, compat, strict, ignoreFields = [], timeoutMs, ...options }: CheckOptions,
+  { model: given, compat = false, ignoreFields = [], timeoutMs, ...options }: CheckOptions,
   label: (option: string) => string = String,
 ): { model: HistoryModel; settings: ModelSettings } {
+  if ("strict" in options) throw new InvalidValueError(STRICT_IS_DEFAULT);
   const model = resolveModel(given);
   const name = typeof given === "string" ? given : "user-defined";
   for (const [option, value] of Object.entries(options)) {
@@ -141,10 +144,8 @@ export function resolveOptions(
   const { initialValue = null, consistencyModels = ["strict-serializable"] } = options;
   if (consistencyModels.length === 0)
     throw new InvalidValueError("consistencyModels must not be empty");
-  if ([compat, strict].some((flag) => flag !== undefined && typeof flag !== "boolean"))
-    throw new InvalidValueError("compat and strict must be true or false");
-  if (compat !== undefined && compat === strict)
-    throw new InvalidValueError(`${label("compat")} contradicts ${label("strict")}`);
+  if (typeof compat !== "boolean")
+    throw new InvalidValueError(`compat must be true or false, got ${quote(compat)}`);
   if (!Array.isArray(ignoreFields))
     throw new InvalidValueError(`ignoreFields must be an array, got ${quote(ignoreFields)}`);
   if (timeoutMs !== undefined && !(timeoutMs > 0 && timeoutMs <= TIMEOUT_MS_MAX))
@@ -160,7 +161,7 @@ export function resolveOptions(
     throw new InvalidValueError(
       `${label("groupSize")} must be a positive integer, got ${quote(groupSize)}`,
     );
-  const mode = compat === true || strict === false ? "compat" : "strict";
+  const mode = compat ? "compat" : "strict";
   return {
     model,
     settings: {

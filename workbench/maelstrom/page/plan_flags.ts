@@ -46,10 +46,10 @@ export function commandOf(plan: TestPlan, program = "--bin PROGRAM"): string {
   const flags = pairs
     .filter(([, value, defaultValue]) => value !== undefined && value !== defaultValue)
     .map(([flag, value]) => `${flag} ${shellQuote(String(value))}`);
-  const strict = plan.checkMode === "strict" ? ["--strict"] : [];
+  const compat = plan.checkMode === "compat" ? ["--compat"] : [];
   const args = plan.args.length === 0 ? [] : ["--", ...plan.args.map(shellQuote)];
   const head = `${ownCommand()} test -w ${plan.workload} ${program} ${nodesOf(plan)}`;
-  return [head, ...flags, ...strict, ...args].join(" ");
+  return [head, ...flags, ...compat, ...args].join(" ");
 }
 
 function nodesOf({ nodes }: TestPlan): string {

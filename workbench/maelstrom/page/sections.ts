@@ -8,7 +8,7 @@ import { type Json, type Operation, operationsOf } from "../../checkers/history.
 import type { NetCounts, TestOutcome } from "../record/record.ts";
 import { clipJson } from "../format.ts";
 import { isClient } from "../record/net_tally.ts";
-import { operationsAt } from "../report/anomaly_text.ts";
+import { formatMaelstromVerdict, operationsAt } from "../report/anomaly_text.ts";
 import type { MessageLookup, SmallestFailure } from "../report/failure_lines.ts";
 import { containsValue, pathOf } from "../report/failure_path.ts";
 import { evidenceLines } from "../report/failure_summary.ts";
@@ -39,7 +39,7 @@ export function verdictSection(
   smallest: SmallestCase | undefined,
   lookup: MessageLookup | undefined,
 ): Html {
-  const { valid, problems, strictViolations, warning, record } = outcome;
+  const { valid, problems, strictViolations, warning, maelstromVerdict, record } = outcome;
   const names = [...new Set(problems.map(({ anomaly }) => anomaly))].join(", ");
   const detail = valid === true ? (warning ?? "all checks passed") : names;
   const anomalies = renderAnomalies([...problems, ...strictViolations], {
@@ -48,6 +48,7 @@ export function verdictSection(
       smallest === undefined && lookup !== undefined && renderTrace(anomaly, outcome, lookup),
   });
   return html`${renderVerdict(valid, detail, warning !== undefined)}
+    ${maelstromVerdict !== undefined && html`<p>${formatMaelstromVerdict(maelstromVerdict)}</p>`}
     ${renderIsolation(outcome.isolation?.summary)}
     ${valid !== false && html`<pre tabindex="0">${evidenceLines(outcome.evidence, valid).join("\n")}</pre>`}
     ${record.abortReason !== undefined && html`<p>The test ended early: ${record.abortReason}</p>`}

@@ -6,6 +6,7 @@
 import { formatDuration, formatThousands, pluralize } from "../../../lib/format.ts";
 import { REPORT_STYLE } from "./anomaly_list.ts";
 import { WORKLOADS } from "../plan.ts";
+import { formatVerdict } from "../report/anomaly_text.ts";
 import type { RunSummary } from "../store.ts";
 import { type Html, html, markup } from "../../../ui/web/html.ts";
 import { renderDocument, STYLE as SHARED_STYLE } from "../../../ui/web/page.ts";
@@ -141,6 +142,7 @@ function rowOf(run: RunSummary): Html {
         >${verdict}</a
       >
       ${run.warning !== undefined && html`<small>${run.warning}</small>`}
+      ${run.maelstromVerdict !== undefined && html`<small>Maelstrom: ${formatVerdict(run.maelstromVerdict).toLowerCase()}</small>`}
     </td>
     ${cells}
     <td>

@@ -166,6 +166,8 @@ export interface TestOutcome {
    * it. It is `undefined` if there is nothing to warn about or the run is invalid.
    */
   readonly warning: string | undefined;
+  /** The verdict of compat mode on the same run, if it differs from the strict one. */
+  readonly maelstromVerdict?: Verdict | undefined;
   /** Contents of results.json. */
   readonly results: Json;
 }

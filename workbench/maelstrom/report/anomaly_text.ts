@@ -17,6 +17,11 @@ export function formatVerdict(valid: Verdict, hasWarnings = false): string {
   return valid === true ? "VALID" : valid === false ? "INVALID" : "UNKNOWN";
 }
 
+/** Says that Maelstrom's verdict differs from the strict one. */
+export function formatMaelstromVerdict(valid: Verdict, runs = "this run"): string {
+  return `Maelstrom's checkers would call ${runs} ${formatVerdict(valid).toLowerCase()}; --compat gives their verdict.`;
+}
+
 /** Returns the first problem of each anomaly type. */
 export function firstOfEach(problems: readonly Anomaly[]): Anomaly[] {
   const seen = new Set<string>();

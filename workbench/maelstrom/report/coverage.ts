@@ -13,6 +13,7 @@ import {
   isPartitionRule,
   type Rule,
 } from "../../../lib/faults/plan.ts";
+import { pluralize } from "../../../lib/format.ts";
 import type { Verdict } from "../../checkers/history.ts";
 import { isList } from "../../checkers/json_values.ts";
 import { NS_PER_MS } from "../../clock/clock.ts";
@@ -26,6 +27,7 @@ import type { FaultId } from "../network/fault_schedule.ts";
 import { type FaultSpan, faultSpans } from "../record/fault_spans.ts";
 import type { FaultEvidence, RunEvidence, RunRecord, TestOutcome } from "../record/record.ts";
 import type { Anomaly, Workload } from "../workload.ts";
+import { formatMaelstromVerdict } from "./anomaly_text.ts";
 
 /** Anomaly name for a run that lacked its operations or faults. */
 export const UNTESTED = "untested";
@@ -74,17 +76,20 @@ export function noteLines(faults: readonly FaultEvidence[]): string[] {
 /** The part of a run's result that a test with several seeds combines. */
 export interface SeedEvidence {
   readonly valid: Verdict;
+  /** Maelstrom's verdict, if it differs from `valid`. */
+  readonly maelstromVerdict?: Verdict | undefined;
   readonly evidence: RunEvidence;
   /** Whether the run is inconclusive only because it did not test some fault. */
   readonly lacksOnlyFaults: boolean;
 }
 
-export function seedEvidence({ valid, evidence, problems }: TestOutcome): SeedEvidence {
+export function seedEvidence(outcome: TestOutcome): SeedEvidence {
+  const { valid, maelstromVerdict, evidence, problems } = outcome;
   const reasons = untestedFaults(evidence.faults).map(formatUntested);
   const untested = problems.filter(({ anomaly }) => anomaly === UNTESTED);
   const lacksOnlyFaults =
     untested.length > 0 && untested.every(({ what }) => reasons.includes(what));
-  return { valid, evidence, lacksOnlyFaults };
+  return { valid, maelstromVerdict, evidence, lacksOnlyFaults };
 }
 
 /**
@@ -96,6 +101,14 @@ export function combineSeeds<Run extends SeedEvidence>(runs: readonly Run[]): Ru
   const isCovered = ({ lacksOnlyFaults, evidence }: Run): boolean =>
     lacksOnlyFaults && !untestedFaults(evidence.faults).some(({ fault }) => neverTested.has(fault));
   return runs.map((run) => (isCovered(run) ? { ...run, valid: true } : run));
+}
+
+/** Returns one sentence for each verdict of Maelstrom that differs from that of some seeds. */
+export function maelstromNotes(runs: readonly SeedEvidence[]): string[] {
+  return [...Map.groupBy(runs, ({ maelstromVerdict }) => maelstromVerdict)].flatMap(
+    ([verdict, { length }]) =>
+      verdict === undefined ? [] : formatMaelstromVerdict(verdict, pluralize(length, "run")),
+  );
 }
 
 /** Adds up the evidence of several runs. */

@@ -13,6 +13,7 @@ import {
   diagramEntry,
   firstOfEach,
   formatResult,
+  formatMaelstromVerdict,
   formatVerdict,
   operationsAt,
   shownOperations,
@@ -77,7 +78,7 @@ export function reportLines(outcome: TestOutcome, options: ReportOptions = {}): 
   if (smallest === undefined) {
     const others = summarizeRemaining(problems, shown);
     return [
-      verdictLine(outcome),
+      ...verdictLines(outcome),
       ...problemLines(shown, outcome, messages),
       ...(others === undefined ? [] : [{ text: `  also in results.json: ${others}`, tone }]),
       ...summaryLines(outcome, directory).map(asDetail),
@@ -89,7 +90,7 @@ export function reportLines(outcome: TestOutcome, options: ReportOptions = {}): 
     ({ anomaly }) => !explained.some((each) => each.anomaly === anomaly),
   );
   return [
-    verdictLine(outcome),
+    ...verdictLines(outcome),
     { text: `Smallest failing test: ${smallest.summary}`, tone: "plain" },
     ...problemLines(explained, smallest.outcome, smallest.messages),
     {
@@ -137,22 +138,25 @@ function problemLines(
 }
 
 /**
- * Omits problems caused by a malformed response, because the response itself is already reported.
+ * Omits problems that would repeat an explanation: those caused by a malformed response, and the
+ * absence of elements from the final reads if some are reported as lost.
  */
 function omitSecondaryProblems(problems: readonly Anomaly[], record: RunRecord): Anomaly[] {
   const reported = new Set(record.badResponses.map(({ event }) => event));
-  return problems.filter(({ quotes, events: [first] }) => {
+  const hasLost = problems.some(({ anomaly }) => anomaly === "lost");
+  return problems.filter(({ anomaly, quotes, events: [first] }) => {
+    if (hasLost && anomaly === "missing-at-the-end") return false;
     return quotes !== undefined || first === undefined || !reported.has(first);
   });
 }
 
 const asDetail = (text: string): ReportLine => ({ text, tone: "detail" });
 
-function verdictLine(outcome: TestOutcome): ReportLine {
-  const { valid, warning, record } = outcome;
+function verdictLines(outcome: TestOutcome): ReportLine[] {
+  const { valid, warning, maelstromVerdict, record } = outcome;
   const { plan, abortReason } = record;
   const nodes = plan.nodes.length === 1 ? "1 node" : `${plan.nodes.length} nodes`;
-  const mode = plan.checkMode === "strict" ? ", strict mode" : "";
+  const mode = plan.checkMode === "compat" ? ", compat mode" : "";
   const what = `${plan.workload} on ${nodes}, seed ${clip(plan.seed)}${mode}`;
   const verdict = formatVerdict(valid, warning !== undefined);
   const isUndecided = valid === "unknown" && abortReason === undefined;
@@ -161,10 +165,11 @@ function verdictLine(outcome: TestOutcome): ReportLine {
     (isUndecided
       ? "no violations found, but too little evidence to confirm correctness"
       : undefined);
-  return {
-    text: `${verdict}  ${what}${reason === undefined ? "" : `: ${reason}`}`,
-    tone: toneOf(outcome),
-  };
+  const text = `${verdict}  ${what}${reason === undefined ? "" : `: ${reason}`}`;
+  const lines: ReportLine[] = [{ text, tone: toneOf(outcome) }];
+  if (maelstromVerdict !== undefined)
+    lines.push({ text: formatMaelstromVerdict(maelstromVerdict), tone: "plain" });
+  return lines;
 }
 
 function toneOf({ valid, warning }: TestOutcome): Tone {

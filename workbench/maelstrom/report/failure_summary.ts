@@ -147,7 +147,7 @@ export function reportPath(directory: string): string {
 /** Maelstrom's client does not record offsets, so not even the strict check of its history sees them. */
 function unchecked({ record: { plan } }: TestOutcome): string | undefined {
   if (plan.workload !== "kafka" || plan.checkMode === "strict") return undefined;
-  return "committed offsets, as in Maelstrom; --strict checks them";
+  return "committed offsets, as in Maelstrom; they are checked without --compat";
 }
 
 /** Counts a kafka test's unsuccessful final polls. An aborted run may not have reached them. */

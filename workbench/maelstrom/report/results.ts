@@ -28,9 +28,11 @@ export function resultsOf(outcome: Omit<TestOutcome, "results">, version: string
   const { plan, history, crashes, badOutput, badResponses, lateResponses, faultEvents } = record;
   const invocations = history.filter(({ type }) => type === "invoke").length;
   const { errors, nodeMessageCount, faults } = outcome.evidence;
+  const { maelstromVerdict } = outcome;
   return {
     "valid?": valid,
     ...(outcome.warning === undefined ? {} : { warning: outcome.warning }),
+    ...(maelstromVerdict === undefined ? {} : { "maelstrom-verdict": maelstromVerdict }),
     workload: { ...(isRecord(workload.results) ? workload.results : {}), "valid?": workload.valid },
     ...(outcome.isolation && { "isolation-level": outcome.isolation.level }),
     availability: {

@@ -15,6 +15,7 @@ import type { Stats } from "../../checkers/stats.ts";
 import { evaluate, formatExpectation, formatMeasured } from "../expectation.ts";
 import type { ExpectationResult } from "../expectation.ts";
 import { isRecord } from "../../checkers/json_values.ts";
+import { compatRecordOf } from "./compat_record.ts";
 import { coverageProblems, runEvidence } from "./coverage.ts";
 import { formatLateResponse } from "./failure_summary.ts";
 import { metricsOf } from "./metrics.ts";
@@ -43,16 +44,49 @@ const LIVENESS_ANOMALIES: readonly string[] = ["lost", "unseen"];
  * Maelstrom, they only make the operation indeterminate. A run that tested nothing is `unknown`.
  *
  * @param version The hearsay version to record in results.json.
- * @param strictWorkload The same workload in strict mode. In compat mode, its findings do not change
- *   the verdict, but are reported as a warning.
+ * @param otherWorkload The same workload in the other mode. Its findings never change the verdict.
+ *   They become `maelstromVerdict` in strict mode, and a warning in compat mode.
  */
 export function checkRun(
   record: RunRecord,
   net: NetStats,
   workload: Workload,
   version: string,
-  strictWorkload?: Workload,
+  otherWorkload?: Workload,
 ): TestOutcome {
+  const { plan, history, abortReason } = record;
+  const isStrict = plan.checkMode === "strict";
+  const strictWorkload = isStrict ? workload : (otherWorkload ?? workload);
+  const { isUntested, ...judged } = judge(record, net, workload, strictWorkload);
+  const { valid } = judged;
+  const isCompatPass = !isStrict && abortReason === undefined && valid !== false;
+  const strict = isCompatPass ? otherWorkload?.check(history) : undefined;
+  const strictViolations = [
+    ...(isCompatPass ? badResponses(record) : []),
+    ...(strict?.valid === false ? strict.problems : []),
+  ];
+  const strictGaps =
+    (valid === true || isUntested) && strict?.valid === "unknown" ? strict.problems : [];
+  const compatValid =
+    isStrict && otherWorkload !== undefined
+      ? judge(compatRecordOf(record, otherWorkload), net, otherWorkload, workload).valid
+      : valid;
+  const outcome = {
+    ...judged,
+    record,
+    isolation:
+      record.badResponses.length === 0 && !isUntested ? workload.isolation?.(history) : undefined,
+    net,
+    latencies: latencies(history),
+    strictViolations,
+    warning: valid === false ? undefined : warningOf(strictViolations, strictGaps),
+    maelstromVerdict: compatValid === valid ? undefined : compatValid,
+  };
+  return { ...outcome, results: resultsOf(outcome, version) };
+}
+
+/** Applies all checks in the mode of the record's plan. */
+function judge(record: RunRecord, net: NetStats, workload: Workload, strictWorkload: Workload) {
   const { plan, history, abortReason } = record;
   const unchecked = workload.unchecked ?? [];
   const checked = workload.check(history);
@@ -104,41 +138,23 @@ export function checkRun(
   const evidence = runEvidence(record);
   // Only the strict checker notices every read of a value that was never written.
   const untested =
-    worst(verdicts) === true
-      ? coverageProblems(record, strictWorkload ?? workload, evidence.faults)
-      : [];
+    worst(verdicts) === true ? coverageProblems(record, strictWorkload, evidence.faults) : [];
   problems.push(...untested);
   const valid = untested.length > 0 ? "unknown" : worst(verdicts);
   // List late and malformed responses near the top, because they usually cause the other problems
   // that clients see.
   if (valid !== true)
     problems.splice(nodeProblemCount, 0, ...lateResponseProblems(record), ...badResponses(record));
-  const isCompatPass = plan.checkMode === "compat" && isComplete && valid !== false;
-  const strict = isCompatPass ? strictWorkload?.check(history) : undefined;
-  const strictViolations = [
-    ...(isCompatPass ? badResponses(record) : []),
-    ...(strict?.valid === false ? strict.problems : []),
-  ];
-  const strictGaps = worst(verdicts) === true && strict?.valid === "unknown" ? strict.problems : [];
-  const outcome = {
+  return {
     valid,
-    record,
     workload: checked,
-    isolation:
-      record.badResponses.length === 0 && untested.length === 0
-        ? workload.isolation?.(history)
-        : undefined,
-    net,
     stats: measured.stats,
     availability: measured.availability,
-    latencies: latencies(history),
     expectations,
     problems,
-    strictViolations,
     evidence,
-    warning: valid === false ? undefined : warningOf(strictViolations, strictGaps),
+    isUntested: untested.length > 0,
   };
-  return { ...outcome, results: resultsOf(outcome, version) };
 }
 
 /** @param gaps The reasons why strict mode neither accepts nor rejects the history. */

@@ -103,9 +103,9 @@ export async function runTest(
     ...(watch === undefined ? {} : { watch }),
   });
   watch?.phase?.("checking");
-  const strictWorkload = workloadOf({ ...plan, checkMode: "strict" });
+  const checkMode = plan.checkMode === "strict" ? "compat" : "strict";
   return {
-    outcome: checkRun(record, net.stats(), workload, VERSION, strictWorkload),
+    outcome: checkRun(record, net.stats(), workload, VERSION, workloadOf({ ...plan, checkMode })),
     script: recorded,
     trace: trace.text,
   };

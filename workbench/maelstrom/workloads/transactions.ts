@@ -194,7 +194,7 @@ function findStepMismatch(history: readonly HistoryEvent[], read: ReadSchema): A
     if (violation === undefined) continue;
     const { path, required, given } = violation;
     const what =
-      "a response's steps differ from the request (allowed by Maelstrom, rejected by --strict): " +
+      "a response's steps differ from the request (allowed only by Maelstrom): " +
       `txn${path} must be ${required}, got ${quote(given)}`;
     return { anomaly: "other-steps", what, events: [completedAt] };
   }

@@ -104,7 +104,6 @@ test("says that seq-kv served an old value, and omits a partition that dropped n
     timeLimitMs: 5000,
     nemesis: ["partition"],
     nemesisIntervalMs: 500,
-    strict: true,
   });
   const [, read, expected] = /returned (\d+), expected (\d+)/.exec(explanation)!;
   expect(explanation).toMatch(

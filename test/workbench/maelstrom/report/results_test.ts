@@ -28,7 +28,12 @@ describe("recorded Maelstrom runs", () => {
         servers: countsOf(expected.net["servers"]!),
       };
       const workload = workloadOf({ unchecked: ["crash"] });
-      const actual = checkRun(recordOf({ history }), net, workload, "0").results;
+      const actual = checkRun(
+        recordOf({ history, plan: { checkMode: "compat" } }),
+        net,
+        workload,
+        "0",
+      ).results;
       expect(actual).toMatchObject({
         stats: expected.stats,
         availability: expected.availability,

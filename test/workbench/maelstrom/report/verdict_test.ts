@@ -11,6 +11,8 @@ import { INTERRUPTED, type RunRecord } from "../../../../workbench/maelstrom/rec
 import type { Workload } from "../../../../workbench/maelstrom/workload.ts";
 import { operation, NO_TRAFFIC, recordOf, workloadOf } from "../fixtures.ts";
 
+const COMPAT = { checkMode: "compat" } as const;
+
 const validHistory = [
   ...operation(0, "broadcast", [0, 1], 7),
   ...operation(1, "read", [2, 3], null, [7]),
@@ -70,11 +72,12 @@ test("fails the run with a line number and reason if a node prints invalid outpu
 });
 
 test("a malformed response invalidates the run only in strict mode", () => {
-  const compat = check(recordOf({ history: validHistory, badResponses: [badResponse] }));
+  const compat = check(
+    recordOf({ plan: COMPAT, history: validHistory, badResponses: [badResponse] }),
+  );
   expect([compat.valid, compat.found]).toEqual([true, []]);
   expect(compat.results).toMatchObject({ "bad-answer-count": 1 });
-  const plan = { checkMode: "strict" as const };
-  const strict = check(recordOf({ plan, history: validHistory, badResponses: [badResponse] }));
+  const strict = check(recordOf({ history: validHistory, badResponses: [badResponse] }));
   expect([strict.valid, strict.found]).toEqual([false, ["malformed-answer"]]);
   expect(strict.problems[0]!.events).toEqual([2]);
 });
@@ -112,7 +115,7 @@ describe("success requirements", () => {
 
   test("unchecked operation types count toward the availability target in compat mode but not in strict mode", () => {
     const workload = workloadOf({ unchecked: ["cas"] });
-    const plan = { availability: "total" as const };
+    const plan = { ...COMPAT, availability: "total" as const };
     const compat = check(recordOf({ plan, history }), workload);
     expect([compat.valid, compat.found]).toEqual([false, ["unavailable"]]);
     expect(compat.problems[0]).toMatchObject({
@@ -235,7 +238,7 @@ test("lists crashes first, then malformed responses, workload anomalies and unme
 
 test("warns in compat mode if the strict check is inconclusive", () => {
   const problems = [{ anomaly: "undecided", what: "the search reached its limit", events: [] }];
-  const record = recordOf({ history: validHistory });
+  const record = recordOf({ plan: COMPAT, history: validHistory });
   const strict = workloadOf({ valid: "unknown", problems });
   expect(checkRun(record, NO_TRAFFIC, workloadOf(), "0", strict)).toMatchObject({
     valid: true,

@@ -131,14 +131,17 @@ describe("clients", () => {
   );
 
   it("does not mistake a duplicate response for the response to a later request", async () => {
-    const tested = await run({ nodes: ["n0"], concurrency: 1, rate: 100 }, (node) => {
-      node.on("echo", async (request) => {
-        const response = { type: "echo_ok", echo: request.body["echo"] };
-        node.after(35, () => node.reply(request, response));
-        await node.sleep(20);
-        return response;
-      });
-    });
+    const tested = await run(
+      { nodes: ["n0"], concurrency: 1, rate: 100, checkMode: "compat" },
+      (node) => {
+        node.on("echo", async (request) => {
+          const response = { type: "echo_ok", echo: request.body["echo"] };
+          node.after(35, () => node.reply(request, response));
+          await node.sleep(20);
+          return response;
+        });
+      },
+    );
     expect(completions(tested).length).toBeGreaterThan(100);
     expect(tested.outcome.valid).toBe(true);
   });

@@ -38,12 +38,12 @@ const oneMessagePerPoll: NodeProgram = (node) =>
     }),
   );
 
-describe.each([false, true])("a test with strict: %s", (strict) => {
-  const options = { ...OPTIONS, strict };
+describe.each([false, true])("a test with compat: %s", (compat) => {
+  const options = { ...OPTIONS, compat };
 
   test("says that the final polls timed out, as does a check of its history", async () => {
     const tested = await testNode(ignoringFinalPolls(Infinity), options);
-    const checked = checkHistory(tested.history, { model: "kafka", compat: !strict });
+    const checked = checkHistory(tested.history, { model: "kafka", compat });
     for (const { valid, anomalies, explanation } of [tested, checked]) {
       expect(valid).toBe(false);
       expect(explanation).toContain("4 of 4 final polls timed out");

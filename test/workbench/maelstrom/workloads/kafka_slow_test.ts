@@ -17,7 +17,13 @@ import type { StubNode } from "./play.ts";
 import { expectWellFormed, runsOf } from "./recorded.ts";
 import type { Results } from "./recorded.ts";
 
-const PLAN: TestPlan = { ...DEFAULT_PLAN, workload: "kafka", concurrency: 4, maxWritesPerKey: 7 };
+const PLAN: TestPlan = {
+  ...DEFAULT_PLAN,
+  workload: "kafka",
+  concurrency: 4,
+  maxWritesPerKey: 7,
+  checkMode: "compat",
+};
 const SEEDS = ["1", "2", "3", "4"];
 const MODES = ["compat", "strict"] as const;
 

@@ -19,7 +19,12 @@ import type { StubNode } from "./play.ts";
 import { runsOf } from "./recorded.ts";
 import type { Results } from "./recorded.ts";
 
-const PLAN: TestPlan = { ...DEFAULT_PLAN, nodes: ["n0", "n1"], concurrency: 8 };
+const PLAN: TestPlan = {
+  ...DEFAULT_PLAN,
+  nodes: ["n0", "n1"],
+  concurrency: 8,
+  checkMode: "compat",
+};
 
 describe.each(runsOf("lk-"))("$name", ({ run, expected }) => {
   const { valid, results, problems } = linKv(PLAN).check(run.history);

@@ -16,9 +16,9 @@ import { PROBLEMS_MAX } from "../../../../workbench/maelstrom/workloads/verdicts
 import { done } from "../../checkers/oracle.ts";
 
 const checkCompat = (factory: WorkloadFactory, history: readonly HistoryEvent[]) =>
-  factory(DEFAULT_PLAN).check(history);
+  factory({ ...DEFAULT_PLAN, checkMode: "compat" }).check(history);
 const strict = (factory: WorkloadFactory, history: readonly HistoryEvent[]) =>
-  factory({ ...DEFAULT_PLAN, checkMode: "strict" }).check(history);
+  factory(DEFAULT_PLAN).check(history);
 
 /** Returns a copy of the history with timestamps that are 250 ms apart. */
 const withTimestamps = (history: readonly HistoryEvent[]) =>

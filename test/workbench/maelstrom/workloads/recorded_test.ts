@@ -70,7 +70,7 @@ test.each<[string, (of: string | undefined) => WorkloadFactory]>([
 });
 
 function check(factory: WorkloadFactory, history: readonly HistoryEvent[]) {
-  const { results, ...rest } = factory(DEFAULT_PLAN).check(history);
+  const { results, ...rest } = factory({ ...DEFAULT_PLAN, checkMode: "compat" }).check(history);
   return { ...rest, results: results as Results };
 }
 

@@ -26,7 +26,11 @@ export function testRecorded(
   modelsOf: (name: string) => readonly ConsistencyModel[],
 ): void {
   describe.each(runsOf(prefix))("$name", ({ name, run, expected }) => {
-    const plan = { ...DEFAULT_PLAN, consistencyModels: modelsOf(name) };
+    const plan = {
+      ...DEFAULT_PLAN,
+      consistencyModels: modelsOf(name),
+      checkMode: "compat" as const,
+    };
     const { valid, results, problems } = factory(plan).check(run.history);
     const actual = results as Results;
 

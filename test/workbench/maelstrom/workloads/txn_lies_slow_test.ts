@@ -78,7 +78,7 @@ describe.each([
   ["txn-rw-register", LIES],
 ] as const)("%s", (workload, lies) => {
   /** Tests a node that passes every fifth request to `respond`. */
-  const run = (respond: Responder, seed: string, strict = true) =>
+  const run = (respond: Responder, seed: string, compat = false) =>
     testNode(
       (node) => {
         const state: State = {};
@@ -89,7 +89,7 @@ describe.each([
           return { type: "txn_ok", txn };
         });
       },
-      { workload, nodeCount: 1, rate: 100, timeLimitMs: 2000, strict, seed },
+      { workload, nodeCount: 1, rate: 100, timeLimitMs: 2000, compat, seed },
     );
 
   test.each(lies)("catches a node that %s", async (_, respond) => {
@@ -104,10 +104,10 @@ describe.each([
     expect((await run(respond, "1")).valid).toBe(true);
   });
 
-  test.each([true, false])("checkHistory repeats the verdict with strict: %s", async (strict) => {
+  test.each([true, false])("checkHistory repeats the verdict with compat: %s", async (compat) => {
     for (const respond of [commit, commitAndFail("abort"), LIES[2]![1]]) {
-      const { valid, history } = await run(respond, "1", strict);
-      expect(checkHistory(history, { model: workload, strict }).valid).toBe(valid);
+      const { valid, history } = await run(respond, "1", compat);
+      expect(checkHistory(history, { model: workload, compat }).valid).toBe(valid);
     }
   });
 });

@@ -135,19 +135,23 @@ test("returns 'unknown' when a response does not match the requested operations"
     { process: 0, type: "invoke" as const, f: "txn", value: requested },
     { process: 0, type: "ok" as const, f: "txn", value: [["append", 1, []]] },
   ];
-  const { valid, problems } = txnListAppend(DEFAULT_PLAN).check(history);
+  const { valid, problems } = txnListAppend({ ...DEFAULT_PLAN, checkMode: "compat" }).check(
+    history,
+  );
   expect(valid).toBe("unknown");
   expect(problems[0]).toEqual({
     anomaly: "other-steps",
     what:
-      "a response's steps differ from the request (allowed by Maelstrom, rejected by --strict): " +
+      "a response's steps differ from the request (allowed only by Maelstrom): " +
       'txn[0] must be ["r",1,…] as requested, got ["append",1,[]]',
     events: [1],
   });
 });
 
 test("returns an unknown verdict with a reason when the history is malformed", () => {
-  const { valid, problems } = txnListAppend(DEFAULT_PLAN).check(done(0, "txn", "nonsense"));
+  const { valid, problems } = txnListAppend({ ...DEFAULT_PLAN, checkMode: "compat" }).check(
+    done(0, "txn", "nonsense"),
+  );
   expect(valid).toBe("unknown");
   expect(problems[0]!.what).toContain("invalid history");
 });

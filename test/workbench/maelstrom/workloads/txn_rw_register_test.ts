@@ -86,7 +86,11 @@ test("only strict mode reports a read of a value that was never written", () => 
     ...done(1, "txn", [["r", 1, null]], [["r", 1, 7]]),
     ...done(2, "txn", [["r", 2, null]], [["r", 2, 5]]),
   ];
-  const plan: TestPlan = { ...DEFAULT_PLAN, consistencyModels: ["read-uncommitted"] };
+  const plan: TestPlan = {
+    ...DEFAULT_PLAN,
+    consistencyModels: ["read-uncommitted"],
+    checkMode: "compat",
+  };
   expect(txnRwRegister(plan).check(history).valid).toBe(true);
   const strict = txnRwRegister({ ...plan, checkMode: "strict" }).check(history);
   expect(strict.valid).toBe(false);
