@@ -5,6 +5,8 @@
  */
 import { Cluster, Command, type Redis } from "ioredis";
 
+import { markConnectionError } from "./errors.ts";
+
 /**
  * Time to live of hearsay's keys. It is set when a key is created, so the keys expire even if every
  * process is killed, and their owner renews it. One day leaves time for `status` and `inspect`.
@@ -51,5 +53,5 @@ function nodeAt(cluster: Cluster, address = "(unknown)"): Redis {
   const node = cluster.nodes().find(({ options }) => `${options.host}:${options.port}` === address);
   if (node !== undefined) return node;
   cluster.refreshSlotsCache();
-  throw new Error(`cannot reach the Redis Cluster node ${address}`);
+  throw markConnectionError(new Error(`cannot reach the Redis Cluster node ${address}`));
 }

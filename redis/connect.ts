@@ -7,8 +7,9 @@ import { Cluster, Redis } from "ioredis";
 
 import type { RedisClient } from "./client.ts";
 import { RetryingCluster, SendOnceCluster } from "./cluster_client.ts";
-import { isDemotion } from "./errors.ts";
+import { isDemotion, markConnectionError } from "./errors.ts";
 import {
+  delayErrorReplies,
   expireScriptKeys,
   failWhenSilent,
   optionsPerServer,
@@ -106,6 +107,7 @@ export function connect(url: string, options: RedisConnectOptions = {}): RedisCl
   const redis = patchClient(createClient(parseRedisUrl(url), options), options.onError);
   if (options.role === "bullmq") {
     expireScriptKeys(redis);
+    delayErrorReplies(redis);
     return redis;
   }
   const { role, blockMsMax = BLOCK_MS_MAX, commandTimeoutMs = COMMAND_TIMEOUT_MS } = options;
@@ -144,6 +146,9 @@ function createClient(address: RedisAddress, options: RedisConnectOptions): Redi
     ...(options.name !== undefined && { connectionName: options.name }),
     connectTimeout: CONNECT_TIMEOUT_MS,
     disconnectTimeout: DISCONNECT_TIMEOUT_MS,
+    // The handoff after a MOVING notice needs the offline queue. Without a subscription to these notices,
+    // maintenance is an ordinary reconnection.
+    maintNotifications: "disabled" as const,
     ...(isBullmq ? RETRY_FOREVER : SEND_ONCE),
   };
   const withTls = (endpoint: RedisEndpoint): RedisEndpoint => ({
@@ -210,7 +215,8 @@ export function whenReady(redis: RedisClient, timeoutMs = READY_TIMEOUT_MS): Pro
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   let last: Error | undefined;
   const onError = (error: Error): void => void (last = error);
-  const fail = (): void => reject(last ?? new Error(`Redis was not ready within ${timeoutMs} ms`));
+  const fail = (): void =>
+    reject(markConnectionError(last ?? new Error(`Redis was not ready within ${timeoutMs} ms`)));
   const timer = setTimeout(fail, timeoutMs);
   redis.on("error", onError);
   redis.once("ready", resolve);

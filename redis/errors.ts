@@ -1,6 +1,7 @@
 /**
- * Classifies and explains Redis errors. An outage is worth retrying, whereas a rejection (such as a
- * wrong password or a full server) needs operator action.
+ * Classifies and explains Redis errors by their origin. Every error reply and every failure of a
+ * connection is an outage, which is worth retrying, except for a few known rejections (such as a wrong
+ * password or a full server) that need operator action. An error of any other origin is not Redis's.
  *
  * @module
  */
@@ -9,6 +10,7 @@ import { connect } from "node:net";
 import { isProgramError } from "../lib/errors.ts";
 import { UserError } from "../lib/platform/user_error.ts";
 import { DeadlineExceededError, sleep } from "../lib/platform/deadline.ts";
+import { printable } from "../ui/terminal/printable.ts";
 
 /** The oldest Redis version that supports `XTRIM MINID` and exclusive stream ranges. */
 export const REDIS_VERSION_MIN = "6.2";
@@ -25,7 +27,7 @@ export class UnsupportedServerError extends RedisRejectedError {}
 /** Thrown when the address leads to a replica, which can be temporary during a failover. */
 export class ReadOnlyReplicaError extends RedisRejectedError {}
 
-/** Thrown when a server that is known to exist does not answer, as a frozen or restarting one does. */
+/** Thrown when a server that is known to exist is frozen or restarting, or gives an unknown error reply. */
 export class RedisStalledError extends UserError {}
 
 /** Thrown when a server is examined: it is not a suitable Redis, not usable yet, or silent. */
@@ -49,18 +51,17 @@ export const OUTAGE_MS_MAX = 30_000;
 
 const OUTAGE_RETRY_MS = 100;
 
-/** Errors of a connection that is silent or lost, and replies of a server that will recover. */
-const OUTAGE =
-  /timed out|timeout|not ready|not connected|isn't (writeable|ready)|max retries|Connection is closed|Command aborted|slots cache|startup nodes|redirections|sentinels are unreachable|cannot reach the Redis Cluster node|slots allocation group|socket disconnected|\bE(CONN|PIPE|TIMEDOUT|HOST|NET|NOTFOUND|AI_AGAIN|ADDRNOTAVAIL)|^(LOADING|BUSY|CLUSTERDOWN|TRYAGAIN|MOVED|ASK) /i;
-
-/** The errors with which ioredis reports a lost or silent connection in terms of its own internals. */
-const CLIENT_OUTAGE =
-  /enableOfflineQueue|maxRetriesPerRequest|^(Command (timed out|aborted)|Socket timeout|Connection is closed\.|Failed to refresh slots cache|None of startup nodes|Too many Cluster redirections|All sentinels are unreachable)/;
+/** Longest part of a reply that a message quotes. A reply with a link to its documentation fits. */
+const QUOTE_CHARACTERS_MAX = 300;
 
 /**
- * Patterns that match Redis error replies, each with an explanation for the user. The replies are
- * safe to display, because they never contain a password.
+ * The errors that a client has reported for its connection. Each maps to the reply with which the
+ * server refused that connection, if it did. They are marked instead of wrapped, because ioredis and
+ * BullMQ pass them on and inspect them.
  */
+const connectionErrors = new WeakMap<Error, Error | undefined>();
+
+/** Patterns that match the replies after which a retry does not help, each with an explanation. */
 const REJECTIONS: readonly (readonly [RegExp, string])[] = [
   [
     /^NOAUTH/,
@@ -72,6 +73,8 @@ const REJECTIONS: readonly (readonly [RegExp, string])[] = [
   [/^READONLY/, "the server is a read-only replica; use its primary"],
   [/^MISCONF/, "writes are disabled because the server cannot persist to disk"],
   [/^NOREPLICAS/, "writes are disabled because too few replicas are connected"],
+  [/^DENIED/, "the server is in protected mode; give it a password or connect over loopback"],
+  [/^WRONGTYPE/, "another client has overwritten one of hearsay's keys (WRONGTYPE)"],
   [/SELECT is not allowed in cluster mode/, "Redis Cluster has only database 0"],
   [/DB index is out of range/, "the database number is out of range"],
 ];
@@ -105,32 +108,56 @@ const NETWORK_FAILURES: Readonly<Record<string, string>> = {
 /** How long to wait for the server to explain why it is rejecting a connection. */
 const BANNER_TIMEOUT_MS = 500;
 
+const NOT_RESPONDING = "Redis is not responding";
+
 const REQUIRED = `Redis >= ${REDIS_VERSION_MIN} is required`;
 
-/**
- * Returns an explanation if `error` means that Redis rejected the client, or `undefined` for a
- * transient error such as an outage.
- */
-export function rejectionReason(error: unknown): string | undefined {
-  if (!(error instanceof Error)) return undefined;
-  const [line = ""] = error.message.split("\n", 1);
-  if (/^NOPERM|ACL failure in script/.test(line)) return `missing ACL permission: ${line}`;
-  // Redis 6.2 puts the position in the script before the error of a command.
-  const reply = line.replace(/^ERR Error running script.*?: -/, "");
-  return REJECTIONS.find(([pattern]) => pattern.test(reply))?.[1];
+/** Checks whether `error` is an error reply of the server, or of a proxy in front of it. */
+export function isReply(error: unknown): error is Error {
+  return error instanceof Error && error.name === "ReplyError";
 }
 
-export const NOT_RESPONDING = "Redis is not responding";
+/**
+ * Records that `error` comes from a client's connection, unless it is a program error, and returns it.
+ *
+ * @param refusal The reply that keeps the client from connecting, if there is one.
+ */
+export function markConnectionError(error: Error, refusal?: Error): Error {
+  if (!isProgramError(error) && !connectionErrors.has(error)) connectionErrors.set(error, refusal);
+  return error;
+}
 
-/** Returns a message for the user if `error` is how ioredis reports an outage, or else `undefined`. */
-export function outageReason(error: unknown): string | undefined {
-  const isMatch = error instanceof Error && CLIENT_OUTAGE.test(error.message);
-  return isMatch ? NOT_RESPONDING : undefined;
+/** Returns the advice for a known rejection, or `undefined` for any other error. */
+export function rejectionReason(error: unknown): string | undefined {
+  const reply = replyOf(error);
+  return reply && explainRejection(reply.message);
+}
+
+/** Explains or quotes an error reply. Returns `undefined` for any other error. */
+export function replyReason(error: unknown): string | undefined {
+  const reply = replyOf(error);
+  return (
+    reply && (explainRejection(reply.message) ?? `the server replied "${quote(reply.message)}"`)
+  );
+}
+
+/** Returns one line for the user if `error` is a reply or comes from a connection, or else `undefined`. */
+export function redisProblem(error: unknown): string | undefined {
+  if (!isReply(error) && !isConnectionError(error)) return undefined;
+  const reason = replyReason(error) ?? replyReason(connectionErrors.get(error));
+  if (reason !== undefined) return `cannot use Redis: ${reason}`;
+  // The messages of the operating system help, whereas those of ioredis describe its internals.
+  return "code" in error ? `${NOT_RESPONDING}: ${error.message}` : NOT_RESPONDING;
 }
 
 /** Returns the text to show to the user for an error that may come from a Redis command. */
 export function explainError(error: unknown): string {
-  return outageReason(error) ?? (error instanceof Error ? error.message : String(error));
+  return redisProblem(error) ?? (error instanceof Error ? error.message : String(error));
+}
+
+/** Checks whether a command failed because another client has overwritten its key with another type. */
+export function isWrongType(error: unknown): boolean {
+  return replyOf(error)?.message.includes("WRONGTYPE") === true;
 }
 
 /** Checks whether a command was unknown to the server or denied by its ACL. */
@@ -143,36 +170,26 @@ export function isDemotion(error: Error): boolean {
   return /(^|-)(READONLY|MASTERDOWN|UNBLOCKED) /.test(error.message);
 }
 
-/** Checks whether `error` means that a Redis that was reachable is unavailable for the moment. */
-function isOutage(error: unknown): error is Error {
-  if (isProgramError(error)) return false;
-  if (error instanceof UserError) return error instanceof RedisStalledError;
-  return error instanceof Error && (OUTAGE.test(error.message) || isDemotion(error));
-}
-
 /**
  * Handles the error of a step that a loop repeats, or that the run can do without. It ignores only
- * what the coordinator detects and reports by itself: Redis does not answer, refuses service, or no
- * longer has the attempt.
+ * what the coordinator detects and reports by itself: Redis does not answer, replies with an error, or
+ * no longer has the attempt.
  *
  * @throws Any other `error`, such as a TypeError.
  */
 export function ignoreOutage(error: unknown): undefined {
-  // A transaction fails with EXECABORT, and carries the errors of its commands.
-  const [cause = error] = (error as { previousErrors?: unknown[] } | null)?.previousErrors ?? [];
   const isKnown = [RedisUnavailableError, RedisRejectedError, DeadlineExceededError].some(
-    (type) => cause instanceof type,
+    (type) => error instanceof type,
   );
-  if (!isKnown && !isOutage(cause) && rejectionReason(cause) === undefined) throw error;
+  if (!isKnown && !isReply(error) && !isOutage(error)) throw error;
 }
 
 /**
  * Like {@linkcode ignoreOutage}, but also ignores a key that another client has overwritten with
- * the wrong type or value. Use it where such a key costs only a message or a part of a view.
+ * an invalid value. Use it where such a key costs only a message or a part of a view.
  */
 export function ignoreUnusableKey(error: unknown): undefined {
-  const isWrongType = error instanceof Error && error.message.includes("WRONGTYPE");
-  if (!isWrongType && !(error instanceof UserError)) ignoreOutage(error);
+  if (!(error instanceof UserError)) ignoreOutage(error);
 }
 
 export interface OutageOptions {
@@ -200,15 +217,14 @@ export async function outlastOutage<T>(
       return await step();
     } catch (error) {
       if (!isOutage(error)) {
-        const reason = rejectionReason(error);
-        throw reason === undefined ? error : new RedisRejectedError(`cannot use Redis: ${reason}`);
+        throw isReply(error) ? new RedisRejectedError(explainError(error)) : error;
       }
-      if (signal?.aborted || performance.now() >= (endMs ?? Infinity)) {
-        const prefix = error instanceof UserError ? "" : "Redis is not responding: ";
-        throw new RedisUnavailableError(outageReason(error) ?? prefix + error.message);
-      }
+      if (signal?.aborted || performance.now() >= (endMs ?? Infinity))
+        throw new RedisUnavailableError(explainError(error));
       if (endMs === undefined)
-        onWait?.(`Redis is not responding; waiting up to ${OUTAGE_MS_MAX / 1000} s`);
+        onWait?.(
+          `${isReply(error) ? explainError(error) : NOT_RESPONDING}; waiting up to ${OUTAGE_MS_MAX / 1000} s`,
+        );
       endMs ??= performance.now() + OUTAGE_MS_MAX;
       await sleep(OUTAGE_RETRY_MS);
     }
@@ -226,12 +242,15 @@ export async function explainFailure(
   const closedByPeer = /^(ECONNRESET|EPIPE)$/.test(code) || message === "Connection is closed.";
   const banner = closedByPeer && !address.tls ? await readBanner(address) : "";
   const rejection =
-    rejectionReason(error) ??
-    rejectionReason(new Error(banner)) ??
+    explainRejection(error.message) ??
+    explainRejection(banner) ??
     TLS_FAILURES.find(([pattern]) => pattern.test(`${code} ${message}`))?.[1];
   const Rejection = isDemotion(error) ? ReadOnlyReplicaError : RedisRejectedError;
   if (rejection !== undefined)
     return new Rejection(`cannot use Redis at ${redactedUrl}: ${rejection}`);
+  const reply = replyReason(error);
+  if (reply !== undefined)
+    return new RedisStalledError(`cannot use Redis at ${redactedUrl}: ${reply}`);
   const kind = error instanceof ProbeError ? error.kind : undefined;
   if (kind === "unsupported") {
     return new UnsupportedServerError(
@@ -256,6 +275,42 @@ export async function explainFailure(
   }
   if (timedOut && address.tls) hint = " (if the server does not use TLS, use redis://)";
   return new UserError(`cannot reach Redis at ${redactedUrl}: ${reason}${hint}; ${REQUIRED}`);
+}
+
+/** Checks whether `error` means that a Redis that was reachable may only be unavailable for the moment. */
+function isOutage(error: unknown): boolean {
+  const reply = replyOf(error);
+  if (reply !== undefined) return isDemotion(reply) || rejectionReason(reply) === undefined;
+  return error instanceof RedisStalledError || isConnectionError(error);
+}
+
+function isConnectionError(error: unknown): error is Error {
+  // BullMQ has its own error for a client that was closed before it became ready.
+  return (
+    error instanceof Error &&
+    (connectionErrors.has(error) || error.name === "ConnectionClosedError")
+  );
+}
+
+/** Returns the reply that explains `error`. A failed transaction carries those of its commands. */
+function replyOf(error: unknown): Error | undefined {
+  if (!isReply(error)) return undefined;
+  return (error as { previousErrors?: unknown[] }).previousErrors?.find(isReply) ?? error;
+}
+
+function explainRejection(reply: string): string | undefined {
+  const [line = ""] = reply.split("\n", 1);
+  if (/^NOPERM|ACL failure in script/.test(line)) return `missing ACL permission: ${quote(line)}`;
+  // Redis 6.2 puts the position in the script before the error of a command.
+  const cause = line.replace(/^ERR Error running script.*?: -?(?=[A-Z]{3})/, "");
+  return REJECTIONS.find(([pattern]) => pattern.test(cause))?.[1];
+}
+
+/** Makes a reply safe to display. The arguments that it may echo can be a password or the secret. */
+function quote(reply: string): string {
+  const text = reply.replace(/,? with args beginning with.*/s, "").trim();
+  const ellipsis = text.length > QUOTE_CHARACTERS_MAX ? "…" : "";
+  return printable(text.slice(0, QUOTE_CHARACTERS_MAX)) + ellipsis;
 }
 
 /**

@@ -10,10 +10,10 @@
  */
 import type { Socket } from "node:net";
 import type { Job, Queue } from "bullmq";
-import { Cluster, type Redis } from "ioredis";
+import { Cluster, type Command, type Redis } from "ioredis";
 
 import { type RedisClient, KEY_TTL_MS } from "./client.ts";
-import { isForbidden, REDIS_VERSION_MIN } from "./errors.ts";
+import { isReply, markConnectionError, REDIS_VERSION_MIN, rejectionReason } from "./errors.ts";
 import type { RedisEndpoint } from "./url.ts";
 
 /** Interval at which a connection is checked for silence, and so the precision of its timeouts. */
@@ -23,11 +23,14 @@ const SILENCE_CHECK_MS = 200;
  * the wait for the first check, that takes less than 5 s.
  */
 const SOCKET_TIMEOUT_MS = 4_600;
+/** Pause before BullMQ learns of an error reply. It equals BullMQ's own pause after a failed read. */
+const REPLY_DELAY_MS = 100;
 
 // Patches of ioredis.
 
 /**
- * Keeps a client, and the copies that BullMQ makes of it, from writing to stderr or crashing the process.
+ * Keeps a client, and the copies that BullMQ makes of it, from writing to stderr or crashing the process,
+ * and marks their errors.
  *
  * @param onError Receives the connection errors, which ioredis prints unless they have a listener.
  */
@@ -35,19 +38,70 @@ export function patchClient(
   redis: RedisClient,
   onError: (error: Error) => void = () => {},
 ): RedisClient {
+  markErrors(redis);
   redis.on("error", onError);
-  if (redis instanceof Cluster) redis.on("+node", (node: Redis) => guardRedirections(redis, node));
-  // ioredis adds a listener for each command that a demoted primary rejects, which Node.js reports as a leak.
-  else redis.on("connect", () => redis.stream.setMaxListeners(0));
+  if (redis instanceof Cluster) {
+    redis.on("+node", (node: Redis) => {
+      markErrors(node);
+      guardRedirections(redis, node);
+    });
+  } else {
+    reconnectIfStateIsUnknown(redis);
+    // ioredis adds a listener for each command that a demoted primary rejects, which Node.js reports as a leak.
+    redis.on("connect", () => redis.stream.setMaxListeners(0));
+  }
   // A BullMQ worker calls `duplicate` for its blocking connection, and the copy inherits only options.
   const copy: (...args: never[]) => RedisClient = redis.duplicate.bind(redis);
   const duplicate = (...args: never[]): RedisClient => patchClient(copy(...args));
   return Object.assign(redis, { info: quietInfo(redis), duplicate });
 }
 
+/** Passes each failure of a command to `handle`, together with the function that rejects its promise. */
+function interceptFailures(
+  redis: RedisClient,
+  handle: (error: Error, reject: (error: Error) => void, command: Command) => void,
+): void {
+  const send: (command: Command, ...rest: never[]) => unknown = redis.sendCommand.bind(redis);
+  redis.sendCommand = (command: Command, ...rest: unknown[]) => {
+    const reject = command.reject.bind(command);
+    command.reject = (error) => handle(error, reject, command);
+    return send(command, ...(rest as never[]));
+  };
+}
+
+/** Marks the errors of a connection, because ioredis creates most of them as a plain `Error`. */
+function markErrors(redis: RedisClient): void {
+  // While the server refuses the handshake, commands fail without its reply.
+  let refusal: Error | undefined;
+  redis.on("ready", () => (refusal = undefined));
+  redis.on("error", (error: Error) => {
+    if (isReply(error)) refusal = error;
+    else if ("syscall" in error) refusal = undefined;
+    markConnectionError(error, refusal);
+  });
+  interceptFailures(redis, (error, reject) => reject(markConnectionError(error, refusal)));
+}
+
+/**
+ * Replaces a connection on which SELECT or a part of a transaction was refused. ioredis would go on
+ * in database 0. A proxy that refuses a part by itself leaves the transaction incomplete, or open, so
+ * that every later command returns QUEUED. After a known rejection, Redis aborts the transaction.
+ */
+function reconnectIfStateIsUnknown(redis: Redis): void {
+  interceptFailures(redis, (error, reject, { name, inTransaction }) => {
+    reject(error);
+    if (!isReply(error) || !redis.stream.writable) return;
+    const isAborted = rejectionReason(error) !== undefined || error.message.startsWith("EXECABORT");
+    if (name !== "select" && (isAborted || (name !== "exec" && !inTransaction))) return;
+    redis.disconnect(true);
+    redis.emit("error", error);
+    for (const { command } of redis.commandQueue.toArray()) command.reject(error);
+  });
+}
+
 /**
  * Returns a replacement for `info` that hides the eviction policy, and reports the oldest supported
- * version if the ACL denies INFO. Both libraries check the server on each connection, although
+ * version if the server refuses INFO. Both libraries check the server on each connection, although
  * `findRedis` already has. They print warnings, and BullMQ cannot start without a reply.
  *
  * Do not use BullMQ's `skipVersionCheck` instead. BullMQ then assumes Redis 5 and blocks for whole
@@ -63,7 +117,7 @@ function quietInfo(redis: RedisClient) {
     try {
       text = (await info(...sections)).replace(/^maxmemory_policy:.*/m, "");
     } catch (error) {
-      if (!isForbidden(error)) {
+      if (!isReply(error)) {
         callback?.(error);
         throw error;
       }
@@ -167,6 +221,15 @@ export function optionsPerServer(optionsOf: (server: RedisEndpoint) => object): 
 }
 
 // Patches of BullMQ.
+
+/** Delays the error replies to scripts, because a BullMQ worker that fails to fetch a job tries again without a pause. */
+export function delayErrorReplies(redis: RedisClient): void {
+  interceptFailures(redis, (error, reject, { name, pipelineIndex }) => {
+    const isScript = name.startsWith("eval") && pipelineIndex === undefined;
+    if (!isScript || !isReply(error)) return reject(error);
+    setTimeout(reject, REPLY_DELAY_MS, error);
+  });
+}
 
 /**
  * Makes BullMQ's scripts give each of their keys an expiry, so that a killed run leaves nothing behind.

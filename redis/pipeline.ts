@@ -6,6 +6,7 @@
 import type { ChainableCommander } from "ioredis";
 
 import { hashSlot, type RedisClient } from "./client.ts";
+import { markConnectionError } from "./errors.ts";
 
 /**
  * Executes a pipeline or transaction and returns the replies in order. On a cluster, its keys must
@@ -14,7 +15,10 @@ import { hashSlot, type RedisClient } from "./client.ts";
  * @throws Error from the first command that failed.
  */
 export async function execAll(pipeline: ChainableCommander): Promise<unknown[]> {
-  const replies = await pipeline.exec();
+  // A cluster client refuses a whole pipeline while its slot map is missing or changing.
+  const replies = await pipeline.exec().catch((error: Error) => {
+    throw markConnectionError(error);
+  });
   if (replies === null) throw new Error("the Redis transaction was aborted");
   return replies.map(([error, value]) => {
     if (error) throw error;

@@ -186,10 +186,11 @@ function invalidUrl(reason = `expected ${FORM}`): UserError {
   return usageError(`invalid Redis URL: ${reason}`);
 }
 
-/** Detects `?tls=true`, `?ssl=1`, `?sslmode=require` and similar parameters. */
+/** Detects `?tls`, `?tls=true`, `?ssl=1`, `?sslmode=require` and similar parameters. */
 function requestsTls(query: URLSearchParams): boolean {
-  const [value = ""] = ["tls", "ssl", "sslmode"].flatMap((name) => query.get(name) ?? []);
-  return value !== "" && !DISABLED.test(value);
+  // If the parameters disagree, TLS wins, because the password would otherwise be sent in the clear.
+  const values = ["tls", "ssl", "sslmode"].flatMap((name) => query.getAll(name));
+  return values.some((value) => !DISABLED.test(value));
 }
 
 /** Decodes percent-encoding. A `%` that is not part of an escape sequence is treated literally. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { RunStore } from "../../robots/redis/run_store.ts";
-import { ignoreOutage } from "../../redis/errors.ts";
+import { explainError, ignoreOutage } from "../../redis/errors.ts";
 import { type Command, Option } from "commander";
 import type { RobotId } from "../../lib/ids.ts";
 import { secretCodec } from "../../robots/secret/codec.ts";
@@ -162,9 +162,17 @@ async function follow(open: OpenRun, after: Map<string, string>, flags: Flags): 
   });
   const stopping = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stopping.abort());
+  let reported: string | undefined;
+  const warnOfOutage = (error: unknown): undefined => {
+    ignoreOutage(error);
+    const problem = explainError(error);
+    if (problem !== reported) printNotice(`warning: ${problem}; retrying`);
+    reported = problem;
+  };
   while (!stopping.signal.aborted) {
     const store = new RunStore(open.store.redis, open.store.run);
-    const description = await store.describe().catch(ignoreOutage);
+    const description = await store.describe().catch(warnOfOutage);
+    if (description !== undefined) reported = undefined;
     // A later attempt has its own ID, by which its messages are recognized.
     const latest = description ? { ...open, store, description } : open;
     // If Redis is temporarily unavailable, keep following the known streams.

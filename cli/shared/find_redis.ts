@@ -20,7 +20,8 @@ import { usageError, UserError } from "../../lib/platform/user_error.ts";
 import { waitForDisk } from "../../robots/redis/result_directory.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { type RecordedRun, recordedRun } from "../../coordinator/results/run_directory.ts";
-import { RedisRejectedError } from "../../redis/errors.ts";
+import { ReadOnlyReplicaError, RedisRejectedError } from "../../redis/errors.ts";
+import { describeReplica } from "../../redis/server/server_info.ts";
 
 const COMPOSE_URL = "redis://redis:6379";
 
@@ -141,6 +142,12 @@ function readComposePassword(url: string | undefined, env: NodeJS.ProcessEnv): s
  *
  * @throws UserError if the server is unreachable or unusable.
  */
-export function findSharedRedis(url: string | undefined): Promise<FoundRedis> {
-  return findRedisWith(url || process.env["REDIS_URL"] || LOCAL_URL, () => {});
+export async function findSharedRedis(url: string | undefined): Promise<FoundRedis> {
+  const found = await findRedisWith(url || process.env["REDIS_URL"] || LOCAL_URL, () => {});
+  const { replica, mode } = found.info;
+  // BullMQ would wait forever for the replica to be promoted.
+  if (replica === undefined || mode === "cluster") return found;
+  throw new ReadOnlyReplicaError(
+    `cannot use Redis at ${redactRedisUrl(found.url)}: ${describeReplica(replica)}`,
+  );
 }

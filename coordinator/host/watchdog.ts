@@ -8,7 +8,7 @@ import { readFileSync } from "node:fs";
 import type { EventOf } from "../../lib/events.ts";
 import { robotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
-import { ignoreOutage, rejectionReason } from "../../redis/errors.ts";
+import { ignoreOutage, replyReason } from "../../redis/errors.ts";
 import { appendEvents } from "../../robots/redis/event_stream.ts";
 import { type GroupLayout, groupCount } from "../../robots/redis/robot_groups.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
@@ -59,7 +59,7 @@ export function startWatchdog(
       silentMs = 0;
       await flush();
     } catch (error) {
-      const reason = rejectionReason(error);
+      const reason = replyReason(error);
       if (reason === undefined) return;
       silentMs = 0;
       report({ cause: "redis-refused", reason });

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { runScript } from "../../redis/script.ts";
 import { ATTEMPT_FUNCTIONS } from "../../robots/redis/attempt.ts";
 import { CLEANED, controlKeys } from "../../robots/redis/keys.ts";
 import type { LostAttempt, RunConfig, RunEnd } from "../../robots/redis/run_config.ts";
@@ -162,7 +163,8 @@ export class CoordinatorStore extends RunStore {
   /** Returns whether this coordinator has been deposed. */
   async #sendHeartbeat(): Promise<boolean> {
     if (this.id === undefined) return false;
-    const reply = await this.runScript(
+    const reply = await runScript(
+      this.redis,
       HEARTBEAT_SCRIPT,
       [this.keys.run, this.keys.shares],
       [this.id, this.#beat],

@@ -8,7 +8,7 @@ import type { Redis } from "ioredis";
 
 import { KEY_PERMISSIONS, type RunKeys, runKeys, type RunName } from "../../robots/redis/keys.ts";
 import { Prober } from "../../redis/server/probe.ts";
-import type { RedisInfo } from "../../redis/server/server_info.ts";
+import { describeReplica, type RedisInfo } from "../../redis/server/server_info.ts";
 import {
   isDemotion,
   isForbidden,
@@ -107,12 +107,7 @@ export async function checkRequirements(
   };
   const check = (): Promise<void> =>
     new Prober(url, CHECK_TIMEOUT_MS, process.env).visitPrimaries(async (redis, info) => {
-      if (info.replicaOf !== undefined) {
-        refuse(
-          `the server is a read-only replica; use its primary, ${info.replicaOf}`,
-          ReadOnlyReplicaError,
-        );
-      }
+      if (info.replica !== undefined) refuse(describeReplica(info.replica), ReadOnlyReplicaError);
       const shortage = checkConnections(info, connections) ?? checkMemory(info, bytes);
       if (shortage !== undefined) refuse(shortage);
       const denied = await checkPermissions(redis, runKeys(run));

@@ -9,7 +9,7 @@ import { usageError } from "../../lib/platform/user_error.ts";
 import { executePageCommand } from "../nemesis/page_commands.ts";
 import { RunTally } from "../progress/run_tally.ts";
 import { close, connect, whenReady } from "../../redis/connect.ts";
-import { outageReason } from "../../redis/errors.ts";
+import { redisProblem } from "../../redis/errors.ts";
 import { EventReader } from "../../robots/redis/event_stream.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { RunStore } from "../../robots/redis/run_store.ts";
@@ -71,8 +71,8 @@ export async function openRunPage({
       const { success, data } = sessionCommandSchema.safeParse(command);
       if (success && onSessionCommand !== undefined) return onSessionCommand(data.kind);
       await executePageCommand(store, command).catch((error: unknown) => {
-        const outage = outageReason(error);
-        throw outage === undefined ? error : new Error(outage);
+        const problem = redisProblem(error);
+        throw problem === undefined ? error : new Error(problem);
       });
     };
     const server = await serveRun({

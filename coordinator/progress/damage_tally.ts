@@ -23,7 +23,7 @@ type Wording = (parts: Record<"who" | "was" | "reason" | "time" | "messages", st
 /** The causes that are damage. The user has asked for the others, or they follow from load. */
 const DAMAGE: Partial<Record<EventCause, [Damage["kind"], Wording]>> = {
   "redis-silent": ["outage", ({ time }) => `Redis did not answer for ${time}`],
-  "redis-refused": ["outage", ({ reason }) => `Redis refused writes: ${reason}`],
+  "redis-refused": ["outage", ({ reason }) => `Redis refused commands: ${reason}`],
   "redis-closed": ["outage", () => "the connection to Redis was lost"],
   unreachable: ["outage", ({ messages }) => `Redis did not confirm ${messages}`],
   suspended: ["stall", ({ who, was, time }) => `${who} ${was} suspended for ${time}`],

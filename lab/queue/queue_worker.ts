@@ -13,7 +13,7 @@ import { UserError } from "../../lib/platform/user_error.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
 import { close, connect, whenReady } from "../../redis/connect.ts";
-import { explainError, ignoreOutage, rejectionReason } from "../../redis/errors.ts";
+import { explainError, ignoreOutage, outlastOutage, replyReason } from "../../redis/errors.ts";
 import { isLost } from "../../redis/library_patches.ts";
 import { EXPERIMENT_QUEUE_PREFIX } from "../../robots/redis/keys.ts";
 import { readCodeHash } from "../../lib/platform/code_hash.ts";
@@ -107,7 +107,7 @@ export class QueueWorker {
           this.#attended.set(experiment.id, attended);
         }
       } catch (error) {
-        const reason = rejectionReason(error) ?? explainError(error);
+        const reason = replyReason(error) ?? explainError(error);
         if (reason !== problem) logger.warn({ event: "redis-unavailable", reason });
         problem = reason;
       }
@@ -196,7 +196,7 @@ class RunConsumer {
     const { runner, capacity, logger } = this.#options;
     const canceled = once(this.#signal, "abort");
     const redis = connect(redisUrl, { role: "bullmq", name: "hearsay-bullmq" });
-    const store = new QueueStore(redis);
+    const store = new QueueStore(redis, (command) => this.#retry(command));
     const worker: Worker = new Worker(queueName, (job) => this.#process(job, worker, store), {
       prefix: EXPERIMENT_QUEUE_PREFIX,
       connection: redis,
@@ -260,25 +260,34 @@ class RunConsumer {
     this.#held.add(job.id!);
     try {
       const row = await capacity.use(isAlone ? 1 : 1 / runner.jobs, shouldGiveUp, async () => {
-        if (isAlone) await job.updateProgress(RUNNING_ALONE);
+        if (isAlone) await this.#retry(() => job.updateProgress(RUNNING_ALONE));
         try {
           if (!this.#isWanted) return undefined;
           logger.debug({ event: "run-started", job: job.id });
           return await runner.run(combination, seed);
         } finally {
           // Record that the worker has survived this run before the next one can kill it.
-          if (isAlone) await job.updateProgress(0);
+          if (isAlone) await this.#retry(() => job.updateProgress(0));
         }
       });
       const result = row && (await store.writeRow(job, row, this.#signal));
       // Canceling a run terminates its thread, which must not be reported as the run's failure.
       if (result && !this.#signal.aborted) return result;
+    } catch (error) {
+      // A failure of Redis must not use up the job's attempts, and so turn its run into a failed row.
+      ignoreOutage(error);
     } finally {
       this.#held.delete(job.id!);
     }
     // Without the pause, this worker would take the job again at once.
     await worker.pause(true);
-    await job.moveToWait(job.token);
+    // If this fails, the job returns to the queue when its lock expires.
+    await job.moveToWait(job.token).catch(ignoreOutage);
     throw new WaitingError();
+  }
+
+  /** The client waits out a lost connection. This covers error replies. */
+  #retry<T>(step: () => Promise<T>): Promise<T> {
+    return outlastOutage(step, { signal: this.#signal });
   }
 }

@@ -8,12 +8,18 @@ import { Redis } from "ioredis";
 
 import { UserError } from "../../lib/platform/user_error.ts";
 import { close } from "../connect.ts";
-import { ProbeError, explainFailure, RedisRejectedError, RedisStalledError } from "../errors.ts";
+import {
+  ProbeError,
+  explainFailure,
+  ReadOnlyReplicaError,
+  RedisRejectedError,
+  RedisStalledError,
+} from "../errors.ts";
 import { socketOf } from "../library_patches.ts";
 import { tlsOptions, withServerName } from "../tls.ts";
 import { type RedisEndpoint, parseRedisUrl, redactRedisUrl, type RedisAddress } from "../url.ts";
 import { clusterNodes, clusterPrimaries, requireMode, sentinelPrimary } from "./discovery.ts";
-import { fetchInfo, type RedisInfo } from "./server_info.ts";
+import { describeReplica, fetchInfo, type RedisInfo } from "./server_info.ts";
 import { formatDuration } from "../../lib/format.ts";
 
 /** How long a probed server may take to close its side of the connection. */
@@ -111,6 +117,12 @@ export class Prober {
     try {
       const result = redis.connect().then(async () => {
         const info = await fetchInfo(redis);
+        // A read-only replica refuses each write by itself. A cluster's replica redirects it.
+        if (info.replica?.mayBeWritable && info.mode !== "cluster") {
+          throw new ReadOnlyReplicaError(
+            `cannot use Redis at ${this.#redactedUrl}: ${describeReplica(info.replica)}`,
+          );
+        }
         // The `db` option would silently fall back to database 0 if the database does not exist.
         if (kind === "node" && info.mode !== "sentinel" && db !== 0) await redis.select(db);
         return visitor(redis, info);
@@ -125,9 +137,7 @@ export class Prober {
         { ...endpoint, tls },
         cause ?? (error as Error),
       );
-      throw isStalled || /^(LOADING|BUSY) /.test((error as Error).message)
-        ? new RedisStalledError(failure.message)
-        : failure;
+      throw isStalled ? new RedisStalledError(failure.message) : failure;
     } finally {
       clearTimeout(timer);
       // Until it is closed, this connection counts toward maxclients.
@@ -148,6 +158,7 @@ export class Prober {
       disconnectTimeout: DISCONNECT_TIMEOUT_MS,
       retryStrategy: () => null,
       enableReadyCheck: false,
+      maintNotifications: "disabled",
     });
   }
 }

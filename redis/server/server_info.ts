@@ -25,9 +25,22 @@ export interface RedisInfo {
   readonly clientsMax: number | undefined;
   /** Number of open connections, excluding the one used for the probe. */
   readonly clients: number | undefined;
-  /** Address of the primary, if the server is a read-only replica. */
-  readonly replicaOf: string | undefined;
+  /** Present if the server is a replica. */
+  readonly replica: ReplicaInfo | undefined;
   readonly pid: number | undefined;
+}
+
+interface ReplicaInfo {
+  /** Address of the primary, which only INFO reports. */
+  readonly primary: string | undefined;
+  /** Whether `replica-read-only` is off or unknown. Writes to such a replica never reach its primary. */
+  readonly mayBeWritable: boolean;
+}
+
+/** Tells the user why a replica is refused. */
+export function describeReplica({ primary, mayBeWritable }: ReplicaInfo): string {
+  const kind = mayBeWritable ? "replica, where writes would be lost" : "read-only replica";
+  return `the server is a ${kind}; use its primary${primary === undefined ? "" : `, ${primary}`}`;
 }
 
 /** Fetches INFO, falling back to HELLO for the essential fields if INFO is not permitted. */
@@ -39,7 +52,7 @@ export async function fetchInfo(redis: Redis): Promise<RedisInfo> {
     const hello = await redis.hello();
     const field = (name: string): string => String(hello[hello.indexOf(name) + 1]);
     return parseInfo(
-      `server_name:${field("server")}\nredis_version:${field("version")}\nredis_mode:${field("mode")}\n`,
+      `server_name:${field("server")}\nredis_version:${field("version")}\nredis_mode:${field("mode")}\nrole:${field("role")}\n`,
     );
   }
 }
@@ -65,7 +78,11 @@ function parseInfo(text: string): RedisInfo {
   if (field("loading") === "1")
     throw new ProbeError("unusable", "the server is still loading its data");
   const clients = number("connected_clients");
-  const readOnly = field("role") === "slave" && field("slave_read_only") !== "0";
+  const primaryHost = field("master_host");
+  const replica = {
+    primary: primaryHost && `${primaryHost}:${field("master_port")}`,
+    mayBeWritable: field("slave_read_only") !== "1",
+  };
   return {
     product: field("server_name") === "valkey" ? "Valkey" : "Redis",
     mode:
@@ -80,7 +97,7 @@ function parseInfo(text: string): RedisInfo {
     clientsMax: number("maxclients"),
     // Count connections from replicas, but not the probe's own connection.
     clients: clients === undefined ? undefined : clients - 1 + (number("connected_slaves") ?? 0),
-    replicaOf: readOnly ? `${field("master_host")}:${field("master_port")}` : undefined,
+    replica: ["slave", "replica"].includes(field("role") ?? "") ? replica : undefined,
     pid: number("process_id"),
   };
 }

@@ -9,12 +9,12 @@
  *
  * @module
  */
-import { createHash } from "node:crypto";
 import type { RedisValue } from "ioredis";
 import { primaryOf, type RedisClient, KEY_TTL_MS } from "../../redis/client.ts";
 import { type RunKeys, runKeys, type RunName } from "./keys.ts";
 import { RedisClock } from "../../redis/redis_clock.ts";
 import { RedisUnavailableError } from "../../redis/errors.ts";
+import { runScript } from "../../redis/script.ts";
 
 /** Thrown when Redis refuses a write because the writer's attempt is over. */
 export class AttemptOverError extends RedisUnavailableError {}
@@ -92,12 +92,15 @@ export class Attempt {
     args: readonly RedisValue[] = [],
   ): Promise<unknown> {
     const id = this.#id ?? (await this.identify());
-    return this.runScript(`${FENCE}\n${script}`, [...keys, this.keys.run], [...args, id]).catch(
-      (error: Error) => {
-        if (!error.message.startsWith(REFUSAL)) throw error;
-        throw new AttemptOverError(`cannot write to run ${this.run}: its attempt is over`);
-      },
-    );
+    return runScript(
+      this.redis,
+      `${FENCE}\n${script}`,
+      [...keys, this.keys.run],
+      [...args, id],
+    ).catch((error: Error) => {
+      if (!error.message.startsWith(REFUSAL)) throw error;
+      throw new AttemptOverError(`cannot write to run ${this.run}: its attempt is over`);
+    });
   }
 
   /** Runs one command like {@linkcode eval}, sets the expiry of its key, and returns its reply. */
@@ -115,18 +118,6 @@ export class Attempt {
   async isReplaced(): Promise<boolean> {
     const id = await this.redis.hget(this.keys.run, "id");
     return id !== null && this.#id !== undefined && id !== this.#id;
-  }
-
-  /** Runs a script without the fence. Its text is sent once per connection, to spare slow links. */
-  protected runScript(
-    lua: string,
-    keys: readonly string[],
-    args: readonly RedisValue[] = [],
-  ): Promise<unknown> {
-    const name = `hearsay${createHash("sha1").update(lua).digest("hex")}`;
-    if (!(name in this.redis)) this.redis.defineCommand(name, { lua });
-    const command = Reflect.get(this.redis, name) as (...args: RedisValue[]) => Promise<unknown>;
-    return command.call(this.redis, keys.length, ...keys, ...args);
   }
 
   /** Adopts `id`, unless this object is already tied to an attempt. */

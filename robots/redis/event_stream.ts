@@ -19,6 +19,7 @@ import { indexesOf } from "../../lib/knowledge.ts";
 import type { StreamEntry } from "../transport/stream_entry.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { execAll } from "../../redis/pipeline.ts";
+import { runScript } from "../../redis/script.ts";
 import type { RunKeys } from "./keys.ts";
 import { entryTimeMs, RedisClock } from "../../redis/redis_clock.ts";
 import { groupSize } from "./robot_groups.ts";
@@ -62,14 +63,24 @@ const LOGGED_KINDS: ReadonlySet<string> = new Set<EventKind>([
 const LOG_LINES_MAX = 10_000;
 
 /**
- * Appends lines to the log, unless they are from an earlier attempt, which may have had its own
- * winner. KEYS: the log and the run. ARGV: the attempt's ID, if known, and the lines.
+ * Appends events, and their lines to the log unless they are from an earlier attempt, which may have
+ * had its own winner. Redis or a proxy could refuse only a part of a pipeline, and a retry would then
+ * repeat the other events. KEYS: the events, the log and the run. ARGV: the attempt's ID, if known,
+ * and six values for each event.
  */
-const APPEND_LOG_SCRIPT = `
-if ARGV[1] ~= '' and redis.call('HGET', KEYS[2], 'id') ~= ARGV[1] then return end
-for i = 2, #ARGV do redis.call('RPUSH', KEYS[1], ARGV[i]) end
-redis.call('LTRIM', KEYS[1], -${LOG_LINES_MAX}, -1)
-redis.call('PEXPIRE', KEYS[1], ${KEY_TTL_MS})`;
+const APPEND_SCRIPT = `
+local lines = {}
+for i = 2, #ARGV, 6 do
+  local kind, robot, count, text, body, isLogged = unpack(ARGV, i, i + 5)
+  redis.call('XADD', KEYS[1], 'MAXLEN', '~', ${EVENTS_MAX}, '*',
+    'kind', kind, 'robot', robot, 'count', count, 'text', text, 'run', ARGV[1], 'body', body)
+  if isLogged == '1' then lines[#lines + 1] = text end
+end
+redis.call('PEXPIRE', KEYS[1], ${KEY_TTL_MS})
+if #lines == 0 or (ARGV[1] ~= '' and redis.pcall('HGET', KEYS[3], 'id') ~= ARGV[1]) then return end
+for _, line in ipairs(lines) do redis.pcall('RPUSH', KEYS[2], line) end
+redis.pcall('LTRIM', KEYS[2], -${LOG_LINES_MAX}, -1)
+redis.call('PEXPIRE', KEYS[2], ${KEY_TTL_MS})`;
 
 /** The facts about a run on which the text of its events depends. */
 interface EventWording {
@@ -91,35 +102,27 @@ export async function appendEvents(
   attempt?: Pick<Attempt, "id" | "clock"> & Partial<EventWording>,
 ): Promise<void> {
   if (events.length === 0) return;
-  const pipeline = redis.pipeline();
   const nowMs = monotonicNowMs();
   const offsetMs = attempt?.clock.offsetMs;
   const sentAtMs = offsetMs === undefined ? null : nowMs - offsetMs;
-  const lines: string[] = [];
-  for (const event of events) {
-    const { kind, robot, count = 1 } = event;
-    const text = eventText(event, attempt);
-    if (LOGGED_KINDS.has(kind)) lines.push(text);
+  const values = events.flatMap((event) => {
+    const { kind, robot, count } = event;
     const body = Buffer.from(encodeEvent({ ...event, sentAtMs }, nowMs));
-    const fields = [
-      "kind",
+    return [
       kind,
-      "robot",
       robot,
-      "count",
       count ?? 1,
-      "text",
-      text,
-      "run",
-      attempt?.id ?? "",
-      "body",
+      eventText(event, attempt),
       body,
-    ] as const;
-    pipeline.xadd(keys.events, "MAXLEN", "~", EVENTS_MAX, "*", ...fields);
-  }
-  if (lines.length > 0)
-    pipeline.eval(APPEND_LOG_SCRIPT, 2, keys.log, keys.run, attempt?.id ?? "", ...lines);
-  await execAll(pipeline.pexpire(keys.events, KEY_TTL_MS));
+      Number(LOGGED_KINDS.has(kind)),
+    ];
+  });
+  await runScript(
+    redis,
+    APPEND_SCRIPT,
+    [keys.events, keys.log, keys.run],
+    [attempt?.id ?? "", ...values],
+  );
 }
 
 export interface Quarantined {

@@ -157,7 +157,7 @@ const SLOW: Row[] = [
     "outage",
     /connection to Redis was lost/,
   ],
-  ["maxmemory", stream(4), fillRedis, "outage", /Redis refused writes: out of memory/],
+  ["maxmemory", stream(4), fillRedis, "outage", /Redis refused commands: out of memory/],
   ["SIGTERM", observed(3), ({ pid }) => process.kill(pid), "death", /r2 was killed by SIGTERM/],
   [
     "a killed group",

@@ -1,10 +1,12 @@
 /** Tests in virtual time which Redis errors are waited out, and for how long. */
+import { ReplyError } from "ioredis";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 
 import { UserError } from "../../lib/platform/user_error.ts";
 import {
   ignoreOutage,
   explainError,
+  markConnectionError,
   OUTAGE_MS_MAX,
   outlastOutage,
   RedisStalledError,
@@ -13,18 +15,27 @@ import {
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
+const reply = (text: string): Error => new ReplyError(text);
+const lost = (text: string): Error => markConnectionError(new Error(text));
+
 test.each([
-  [new Error("Command timed out"), false, OUTAGE_MS_MAX, "Redis is not responding"],
-  [new Error("Command timed out"), true, 0, "Redis is not responding"],
+  [lost("Command timed out"), false, OUTAGE_MS_MAX, "Redis is not responding"],
+  [lost("Command timed out"), true, 0, "Redis is not responding"],
   [
-    new Error("READONLY replica"),
+    reply("READONLY replica"),
     false,
     OUTAGE_MS_MAX,
-    "Redis is not responding: READONLY replica",
+    "cannot use Redis: the server is a read-only replica; use its primary",
+  ],
+  [
+    reply("no upstream host"),
+    false,
+    OUTAGE_MS_MAX,
+    'cannot use Redis: the server replied "no upstream host"',
   ],
   [new RedisStalledError("no response"), false, OUTAGE_MS_MAX, "no response"],
   [new UserError("connection timed out"), false, 0, "connection timed out"],
-  [new Error("OOM not allowed"), false, 0, "cannot use Redis: out of memory (maxmemory)"],
+  [reply("OOM not allowed"), false, 0, "cannot use Redis: out of memory (maxmemory)"],
   [new RangeError("too long"), false, 0, "too long"],
 ])("gives up on %s (canceled: %s) after %i ms", async (cause, isCanceled, waitMs, message) => {
   const startMs = performance.now();
@@ -39,18 +50,31 @@ test.each([
 });
 
 test.each([
-  "Stream isn't writeable and enableOfflineQueue options is false",
-  'Reached the max retries per request limit (which is 0). Refer to "maxRetriesPerRequest" option',
-  "Command timed out",
-  "Command aborted due to connection close",
-  "Socket timeout. Expecting data, but didn't receive any in 5000ms.",
-  "Connection is closed.",
-  "Failed to refresh slots cache.",
-  "None of startup nodes is available",
-  "Too many Cluster redirections. Last error: Error: Connection is closed.",
-  "All sentinels are unreachable. Retrying from scratch after 10ms.",
-])("explains the ioredis error %j as an outage", (message) => {
-  expect(explainError(new Error(message))).toBe("Redis is not responding");
+  [lost("Some future text of ioredis"), "Redis is not responding"],
+  [
+    Object.assign(lost("connect ECONNREFUSED"), { code: "ECONNREFUSED" }),
+    "Redis is not responding: connect ECONNREFUSED",
+  ],
+  [
+    markConnectionError(new Error("Stream isn't writeable"), reply("ERR quota")),
+    'cannot use Redis: the server replied "ERR quota"',
+  ],
+  [
+    Object.assign(reply("EXECABORT"), { previousErrors: [reply("OOM")] }),
+    "cannot use Redis: out of memory (maxmemory)",
+  ],
+  [
+    reply("ERR Error running script (call to f_1): @user_script:3: -OOM command not allowed"),
+    "cannot use Redis: out of memory (maxmemory)",
+  ],
+  [
+    reply("ERR unknown command 'AUTH', with args beginning with: 'hunter2'"),
+    `cannot use Redis: the server replied "ERR unknown command 'AUTH'"`,
+  ],
+  [reply("a\n\u001b"), 'cannot use Redis: the server replied "a\\u{a}\\u{1b}"'],
+  [reply("a".repeat(301)), `cannot use Redis: the server replied "${"a".repeat(300)}…"`],
+])("explains an error by its origin (%#)", (error, text) => {
+  expect(explainError(error)).toBe(text);
 });
 
 test("does not attribute other errors to Redis", () => {
@@ -59,15 +83,13 @@ test("does not attribute other errors to Redis", () => {
 });
 
 test.for([
-  [new Error("Command timed out"), true],
-  [new Error("cannot reach the Redis Cluster node a:1"), true],
-  [
-    new Error("ERR Error running script (call to f_1): @user_script:3: -OOM command not allowed"),
-    true,
-  ],
+  [lost("Command timed out"), true],
+  [reply("OOM command not allowed"), true],
+  [reply("upstream failure"), true],
+  [new Error("Command timed out"), false],
+  [markConnectionError(new TypeError("timed out")), false],
   [new TypeError("Cannot read properties of undefined (reading 'timeoutMs')"), false],
   [new ReferenceError("timeoutMs is not defined"), false],
-  [new Error("ERR user_script:1: Script attempted to access nonexistent global variable"), false],
 ] as const)("ignoreOutage() ignores %s: %s", async ([error, isIgnored]) => {
   const thrown = await Promise.reject(error)
     .catch(ignoreOutage)

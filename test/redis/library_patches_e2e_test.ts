@@ -24,6 +24,7 @@ import {
 } from "../../redis/library_patches.ts";
 import { BOUNDED_MS, eventually } from "../support/eventually.ts";
 import { freshRun, openRedis, redisUrl, startRedis } from "../support/redis.ts";
+import { startRedisProxy } from "../support/redis_proxy.ts";
 
 const CLIENTS = ["patched", "plain"] as const;
 
@@ -49,6 +50,13 @@ function openQueue(connection: RedisClient, options: Partial<QueueOptions> = {})
   onTestFinished(async () => void (await Promise.allSettled([worker.close(true), queue.close()])));
   const take = (): Promise<Job> => worker.getNextJob("token");
   return { queue, worker, take, keys: queueKeys(queue.qualifiedName) };
+}
+
+/** Returns the URL of a proxy that refuses the first command with this name. */
+async function refusingOnce(name: string, url = redisUrl()): Promise<string> {
+  const names = new Set([name]);
+  const refuse = ([command]: readonly string[]) => (names.delete(command!) ? "busy" : undefined);
+  return (await startRedisProxy(url, refuse)).url;
 }
 
 function spyOnConsole() {
@@ -100,7 +108,7 @@ describe("info and duplicate", () => {
     expect(timeouts[0]).toBe(2);
   });
 
-  it("INFO hides the eviction policy and a missing permission, but no other error", async () => {
+  it("INFO hides the eviction policy and an error reply, but not a lost connection", async () => {
     const redis = await openRedis((await startRedis()).url);
     expect(await redis.info("memory")).not.toMatch(/maxmemory_policy|redis_version/);
     await redis.acl("SETUSER", "default", "-info");
@@ -109,6 +117,57 @@ describe("info and duplicate", () => {
     const callback = vi.fn<() => void>();
     await expect(redis.info(callback)).rejects.toThrow("Connection is closed");
     expect(callback).toHaveBeenCalledExactlyOnceWith(expect.any(Error));
+  });
+});
+
+describe("error replies of a proxy", () => {
+  it.for(CLIENTS)(
+    "only a plain client uses database 0 after a refused SELECT (%s)",
+    async (kind) => {
+      const { url } = await startRedis();
+      await openClient(kind, await refusingOnce("select", `${url}/1`)).set("key", "value");
+      expect(await (await openRedis(url)).exists("key")).toBe(kind === "plain" ? 1 : 0);
+    },
+  );
+
+  it.for(CLIENTS)(
+    "only a plain client stays in a transaction after a refused EXEC (%s)",
+    async (kind) => {
+      const redis = openClient(kind, await refusingOnce("exec"));
+      await expect(redis.multi().get(freshRun()).exec()).rejects.toThrow("busy");
+      expect(await redis.get(freshRun())).toBe(kind === "plain" ? "QUEUED" : null);
+    },
+  );
+
+  it.for(CLIENTS)(
+    "only a plain client leaves a queue unusable after a refused INFO (%s)",
+    async (kind) => {
+      let isRefusing = false;
+      const { url } = await startRedisProxy(redisUrl(), () => (isRefusing ? "busy" : undefined));
+      const redis = openClient(kind, url);
+      await redis.ping();
+      isRefusing = true;
+      const queue = new Queue(freshRun(), { connection: redis }).on("error", () => {});
+      await Promise.allSettled([queue.waitUntilReady()]);
+      isRefusing = false;
+      const [counts] = await Promise.allSettled([queue.getJobCounts()]);
+      expect(counts.status).toBe(kind === "plain" ? "rejected" : "fulfilled");
+      await Promise.allSettled([queue.close()]);
+    },
+  );
+
+  it("a worker pauses between refused fetches", async () => {
+    const timesMs: number[] = [];
+    const { url } = await startRedisProxy(redisUrl(), ([name]) => {
+      if (!name!.startsWith("eval")) return undefined;
+      timesMs.push(performance.now());
+      return "busy";
+    });
+    const options = { connection: openClient("patched", url), skipStalledCheck: true };
+    const worker = new Worker(freshRun(), async () => {}, options).on("error", () => {});
+    onTestFinished(() => worker.close(true));
+    await eventually(() => timesMs.length > 3);
+    expect(timesMs[3]! - timesMs[0]!).toBeGreaterThan(250);
   });
 });
 

@@ -18,6 +18,8 @@ describe("parseRedisUrl", () => {
     ["redis://h?family=0&commandTimeout=0", { host: "h", port: 6379, db: 0, tls: false }],
     ["rediss://h/1/?ssl_cert_reqs=none", { host: "h", port: 6379, db: 1, tls: true }],
     ["redis://h?tls=true", { host: "h", port: 6379, db: 0, tls: true }],
+    ["redis://h?tls", { host: "h", port: 6379, db: 0, tls: true }],
+    ["redis://h?tls=0&ssl=true", { host: "h", port: 6379, db: 0, tls: true }],
     ["redis://h?sslmode=disable", { host: "h", port: 6379, db: 0, tls: false }],
     ["redis+tls://h", { host: "h", port: 6379, db: 0, tls: true }],
     [' "redis://h?db=3" \n', { host: "h", port: 6379, db: 3, tls: false }],

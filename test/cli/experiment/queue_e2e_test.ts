@@ -23,6 +23,7 @@ import {
   tempDirectory,
 } from "../../support/hearsay.ts";
 import { openRedis, startRedis } from "../../support/redis.ts";
+import { startRedisProxy } from "../../support/redis_proxy.ts";
 import { TOPOLOGIES } from "../../support/redis_topologies.ts";
 import { REQUIRES_LINUX, REQUIRES_POSIX } from "../../support/requirements.ts";
 import { byTier, LONG } from "../../support/runs.ts";
@@ -191,6 +192,43 @@ for (const [rows, tier] of byTier([300], [1000]))
       for (const worker of [frozen, slow, late]) expect(worker.process.exitCode).toBeNull();
     },
   );
+
+test("error replies while workers hold runs cost no row", async () => {
+  let refusals = 0;
+  const server = await startRedis();
+  const { url } = await startRedisProxy(server.url, () =>
+    refusals-- > 0 ? "no upstream host" : undefined,
+  );
+  const flags = `${SCRIPTED} --seeds 4`;
+  const queued = startQueued(url, flags);
+  const worker = await startHeldWorker(url);
+  refusals = 30;
+  release(worker);
+  await eventually(() => refusals < 0);
+  await expireLocks(await openRedis(server.url));
+  await expectLocalResult(queued, flags);
+  expect(worker.process.exitCode).toBeNull();
+});
+
+test(
+  "lasting error replies end an experiment with one line, and not its worker",
+  LONG,
+  async () => {
+    let reply: string | undefined;
+    const { url } = await startRedisProxy((await startRedis()).url, () => reply);
+    const queued = startQueued(url, `${SCRIPTED} --seeds 4`);
+    const worker = await startHeldWorker(url);
+    reply = "ERR quota exceeded";
+    release(worker);
+    const { code, stderr } = await queued.finished;
+    expect(code).toBe(1);
+    expect(stderr.trim().split("\n").at(-1)).toMatch(
+      /^hearsay: .*the server replied "ERR quota exceeded"; the journal/,
+    );
+    expect(worker.stderr()).toContain("ERR quota exceeded");
+    expect(worker.process.exitCode).toBeNull();
+  },
+);
 
 test(
   "Ctrl-C returns a worker's run, and removes all of an experiment's runs",

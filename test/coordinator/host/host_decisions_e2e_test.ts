@@ -9,6 +9,7 @@ import { Queue } from "bullmq";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { StartQueue } from "../../../coordinator/bullmq/start_queue.ts";
+import { markConnectionError } from "../../../redis/errors.ts";
 import { sendControl } from "../../../coordinator/host/control.ts";
 import { Host, type HostOptions } from "../../../coordinator/host/host.ts";
 import { LEASE_MS, RENEW_MS } from "../../../coordinator/host/leases.ts";
@@ -172,7 +173,9 @@ describe("joining a run", () => {
 
   test("outlasts an outage, and is registered once it has started", async () => {
     const { host, logged, heartbeat } = await setUp();
-    vi.spyOn(host.store, "describe").mockRejectedValueOnce(new Error("timed out"));
+    vi.spyOn(host.store, "describe").mockRejectedValueOnce(
+      markConnectionError(new Error("timed out")),
+    );
     await host.start(new AbortController().signal);
     expect(logged("host-waiting")).toContainEqual(
       expect.objectContaining({ reason: "Redis is not responding; waiting up to 30 s" }),
@@ -182,7 +185,9 @@ describe("joining a run", () => {
 
   test("does not wait for Redis if the start is canceled", async () => {
     const { host } = await setUp();
-    vi.spyOn(host.store, "describe").mockRejectedValueOnce(new Error("timed out"));
+    vi.spyOn(host.store, "describe").mockRejectedValueOnce(
+      markConnectionError(new Error("timed out")),
+    );
     await expect(host.start(AbortSignal.abort())).rejects.toThrow("Redis is not responding");
   });
 
@@ -282,7 +287,9 @@ describe("starting robots", () => {
 
   test("repeats a roster update that an outage has prevented", async () => {
     const { host, start, processes } = await setUp();
-    vi.spyOn(host.store.roster, "set").mockRejectedValueOnce(new Error("Command timed out"));
+    vi.spyOn(host.store.roster, "set").mockRejectedValueOnce(
+      markConnectionError(new Error("Command timed out")),
+    );
     await start(r1);
     expect(processes).toHaveLength(1);
   });
@@ -578,7 +585,11 @@ describe("exits", () => {
     await reaches("failed", 0);
     await request(r2);
     await reaches("running", 1, r2);
-    expect(await events()).toEqual([expect.stringContaining("r1: cannot start on host here: ERR")]);
+    expect(await events()).toEqual([
+      expect.stringContaining(
+        'r1: cannot start on host here: cannot use Redis: the server replied "ERR',
+      ),
+    ]);
     expect(logged("robot-given-up")[0]).toMatchObject({ robot: r1 });
     expect(await redis.get(keys.lease(r1))).toBeNull();
   });

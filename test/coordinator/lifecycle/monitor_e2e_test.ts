@@ -6,6 +6,7 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { ownRelease } from "../../../coordinator/host/release.ts";
+import { markConnectionError } from "../../../redis/errors.ts";
 import { type MonitorSources, RunMonitor } from "../../../coordinator/lifecycle/monitor.ts";
 import { Termination } from "../../../coordinator/lifecycle/termination.ts";
 import { STOPPED } from "../../../coordinator/results/run_facts.ts";
@@ -85,7 +86,9 @@ async function setUp(settings: Partial<RunConfig> = {}, idleTimeoutMs?: number) 
       ([, fields]) => fields[fields.indexOf("text") + 1],
     );
   const failRedis = () =>
-    vi.spyOn(store, "describe").mockRejectedValue(new Error("Command timed out"));
+    vi
+      .spyOn(store, "describe")
+      .mockRejectedValue(markConnectionError(new Error("Command timed out")));
   await poll();
   return {
     store,
@@ -304,7 +307,8 @@ describe("the timeout", () => {
       const { poll, termination, read, failRedis } = await setUp({}, 15_000);
       const page = Array.from({ length: 1000 }, (): HearsayEvent => ({ kind: "sent", robot: r1 }));
       if (cause === "an outage") failRedis();
-      else if (cause === "failed reads") read.mockRejectedValue(new Error("Command timed out"));
+      else if (cause === "failed reads")
+        read.mockRejectedValue(markConnectionError(new Error("Command timed out")));
       else read.mockResolvedValue(page);
       for (const ms of [8000, 8000, 7000, 7000]) await poll(ms);
       expect(termination.end).toBeUndefined();
@@ -410,8 +414,8 @@ describe("the end", () => {
   test("waits for Redis until a step has failed", async () => {
     const termination = new Termination(() => {});
     const step = vi.fn<() => Promise<void>>();
-    for (const message of ["timed out", "broken", "timed out"])
-      step.mockRejectedValueOnce(new Error(message));
+    const outage = markConnectionError(new Error("timed out"));
+    for (const error of [outage, new Error("broken"), outage]) step.mockRejectedValueOnce(error);
     await expect(termination.retry(step)).rejects.toThrow("broken");
     await expect(termination.retry(step)).rejects.toThrow("not responding");
   });

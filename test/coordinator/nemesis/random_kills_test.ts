@@ -5,6 +5,7 @@
  */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { DisruptionBudget, startRandomKills } from "../../../coordinator/nemesis/random_kills.ts";
+import { markConnectionError } from "../../../redis/errors.ts";
 import { type RobotId, robotId } from "../../../lib/ids.ts";
 import { seededRandom } from "../../../lib/random.ts";
 
@@ -53,9 +54,9 @@ test("picks victims uniformly and is deterministic for a given seed", async () =
 test("skips a kill when the list of robots is empty or cannot be read", async () => {
   const responses: (() => readonly RobotId[] | Promise<readonly RobotId[]>)[] = [
     () => [],
-    () => Promise.reject(new Error("Command timed out")),
+    () => Promise.reject(markConnectionError(new Error("Command timed out"))),
     () => {
-      throw new Error("Command timed out");
+      throw markConnectionError(new Error("Command timed out"));
     },
     () => Promise.resolve([robotId("a")]),
   ];

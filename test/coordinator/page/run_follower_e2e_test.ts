@@ -3,6 +3,7 @@ import { resolve } from "node:path";
 import { expect, test, vi } from "vitest";
 
 import { Liveness } from "../../../coordinator/progress/liveness.ts";
+import { markConnectionError } from "../../../redis/errors.ts";
 import { LiveRun } from "../../../coordinator/page/live_run.ts";
 import { RunFollower } from "../../../coordinator/page/run_follower.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
@@ -72,7 +73,7 @@ test("survives a failed read, and looks for vanished robots once a second", asyn
   const died: HearsayEvent = { ...STARTED, kind: "died", cause: "injected" };
   const onEvent = vi.spyOn(LiveRun.prototype, "onEvent");
   check.mockResolvedValue([died]);
-  read.mockRejectedValueOnce(new Error("timed out"));
+  read.mockRejectedValueOnce(markConnectionError(new Error("timed out")));
   const follower = await follow();
   await wait(15);
   await close(follower);

@@ -39,7 +39,7 @@ test.each<[string, HearsayEvent[], string[]]>([
   [
     "a refusal that ended just before time zero, and delays the first ticks",
     [{ kind: "disturbed", robot: "", cause: "redis-refused", reason: "out of memory", atMs: 900 }],
-    ["Redis refused writes: out of memory"],
+    ["Redis refused commands: out of memory"],
   ],
   ["a death after the end", [WRITTEN, died("r2", "signal", 5001)], []],
   ["a restart without a death", [RESTARTED], ["r2 was replaced by a new process"]],

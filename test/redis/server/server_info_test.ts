@@ -23,7 +23,16 @@ function infoOf(fields: string): Promise<RedisInfo> {
 test.for<[string, Partial<RedisInfo>]>([
   ["hz:unknown", { hz: undefined, clients: undefined, mode: "standalone" }],
   ["connected_clients:5 connected_slaves:2", { clients: 6 }],
-  ["role:slave slave_read_only:0", { replicaOf: undefined }],
+  ["role:master", { replica: undefined }],
+  [
+    "role:slave slave_read_only:0 master_host:a master_port:1",
+    { replica: { primary: "a:1", mayBeWritable: true } },
+  ],
+  [
+    "role:slave slave_read_only:1 master_host:a master_port:1",
+    { replica: { primary: "a:1", mayBeWritable: false } },
+  ],
+  ["role:replica", { replica: { primary: undefined, mayBeWritable: true } }],
   ["cluster_enabled:1 redis_mode:standalone", { mode: "cluster" }],
 ])("reads %s", async ([fields, expected]) => {
   expect(await infoOf(fields)).toMatchObject(expected);

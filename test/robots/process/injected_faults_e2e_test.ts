@@ -5,6 +5,7 @@
  */
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import type { ClaimOutcome } from "../../../robots/secret/winner_protocol.ts";
+import { markConnectionError } from "../../../redis/errors.ts";
 import {
   GroupFaults,
   type GroupFaultsOptions,
@@ -164,7 +165,7 @@ test("crashes only the targeted robot, even if reporting the fault fails", async
   expect(killed).toEqual([]);
   void make({
     robot: R2,
-    report: () => Promise.reject(new Error("Command timed out")),
+    report: () => Promise.reject(markConnectionError(new Error("Command timed out"))),
   }).halfWritten();
   await eventually(() => killed.length === 1);
 });

@@ -2,6 +2,7 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 
 import type { EventKind } from "../../../lib/events.ts";
+import { markConnectionError } from "../../../redis/errors.ts";
 import type { FaultPlan } from "../../../lib/faults/plan.ts";
 import { robotId } from "../../../lib/ids.ts";
 import { hearsay } from "../../../proto/gen/hearsay.js";
@@ -99,7 +100,7 @@ describe("loading", () => {
 
   test("gossips with the initial robots even if no poll succeeds", async () => {
     const { store, start, sent } = await setUp();
-    vi.spyOn(store, "poll").mockRejectedValue(new Error("timed out"));
+    vi.spyOn(store, "poll").mockRejectedValue(markConnectionError(new Error("timed out")));
     (await start()).tick();
     expect(sent).toHaveLength(1);
   });
@@ -141,7 +142,9 @@ describe("following the run", () => {
     const { store, start, poll, ends } = await setUp();
     await start();
     const error = new RangeError("Maximum call stack size exceeded");
-    vi.spyOn(store, "poll").mockRejectedValueOnce(new Error("timed out")).mockRejectedValue(error);
+    vi.spyOn(store, "poll")
+      .mockRejectedValueOnce(markConnectionError(new Error("timed out")))
+      .mockRejectedValue(error);
     await poll(2);
     expect(ends).toEqual([{ kind: "failed", error }]);
   });

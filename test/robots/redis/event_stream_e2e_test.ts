@@ -76,6 +76,13 @@ test("skips invalid entries and continues reading", async () => {
   expect(await reader.read(1)).toEqual([]);
 });
 
+test("stores the events once if their log lines cannot be stored", async () => {
+  const { redis, keys } = await fixture();
+  await redis.set(keys.log, "no list");
+  await appendEvents(redis, keys, [{ kind: "warning", robot: "", reason: "logged" }]);
+  expect(await redis.xlen(keys.events)).toBe(1);
+});
+
 test("throws when events cannot be appended to the stream", async () => {
   const { redis, keys } = await fixture();
   await redis.set(keys.events, "no stream");

@@ -4,6 +4,7 @@
  * @module
  */
 import { CompletionBarrier } from "../../../robots/redis/completion_barrier.ts";
+import { markConnectionError } from "../../../redis/errors.ts";
 import { AttemptOverError } from "../../../robots/redis/attempt.ts";
 import { claimWinner } from "../../../robots/redis/winner_key.ts";
 import { primaryOf } from "../../../redis/client.ts";
@@ -214,7 +215,7 @@ test("create() recognizes its own run after a lost reply", async () => {
   vi.spyOn(store.redis, "sendCommand").mockImplementationOnce(
     async (command: Parameters<typeof send>[0]) => {
       await send(command);
-      throw new Error("timed out");
+      throw markConnectionError(new Error("timed out"));
     },
   );
   await expect(store.create(RUN_CONFIG)).rejects.toThrow("timed out");
