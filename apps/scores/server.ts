@@ -280,8 +280,9 @@ function createTransport(
 /** Returns whether other machines can reach the node, and nothing says who among them may write. */
 function isExposedWithoutToken({ host, advertise, token, insecure }: ScoresOptions): boolean {
   if (token !== undefined || insecure) return false;
-  const advertised = advertise === undefined ? host : connectHostOf(urlOf(advertise));
-  return !isLoopback(host) || !isLoopback(advertised);
+  const advertised = advertise === undefined ? host : URL.parse(`http://${advertise}`)?.hostname;
+  // The transport reports an address that is malformed.
+  return !isLoopback(host) || (advertised !== undefined && !isLoopback(advertised));
 }
 
 /** Derives a key from the token if none is set, because any mesh member can change scores. */
