@@ -87,7 +87,12 @@ export function createKeyv(
   const { sizeBytesMax, timeoutMs, onUnconfirmed, ...keyvOptions } = options;
   checkTtl(options.ttl);
   const Store = "KeyvMemoryAdapter" in keyv ? MeshKeyvStore : Keyv5Store;
-  return new CheckedKeyv(new Store(mesh, { sizeBytesMax, timeoutMs, onUnconfirmed }), keyvOptions);
+  // The mesh expires keys by its shared clock. With Keyv's own check, a server whose system clock is
+  // fast would delete them early for all servers.
+  return new CheckedKeyv(new Store(mesh, { sizeBytesMax, timeoutMs, onUnconfirmed }), {
+    ...keyvOptions,
+    checkExpired: keyvOptions.checkExpired ?? false,
+  });
 }
 
 /**

@@ -145,6 +145,17 @@ test("the store removes the old value of an oversized entry without the help of 
     expect(await store.has("a")).toBe(false);
   }));
 
+test("a server whose system clock is fast does not delete a key early", () =>
+  simulateMesh(async (sim) => {
+    const { here, there } = await openPair(sim);
+    await here.set("a", 1, TTL_MS);
+    const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 2 * TTL_MS);
+    expect(await there.get("a")).toBe(1);
+    clock.mockRestore();
+    await sim.sleep(TTL_MS + 1000);
+    expect(await there.get("a")).toBeUndefined();
+  }));
+
 test("keeps keys with lone surrogates apart from each other and from their escapes", () =>
   simulateMesh(async (sim) => {
     const { here, there } = await openPair(sim);
