@@ -55,7 +55,7 @@ describe.for([
     command: "test",
     format: TEST_REPLAY,
     // The message is lost only if the recorded partition is in place.
-    outcome: { "valid?": false, workload: { "attempt-count": 1, lost: [0] } },
+    outcome: { "valid?": false, judgement: "compat", workload: { "attempt-count": 1, lost: [0] } },
   },
 ])("the replay file of $kind", ({ directory, file, command, format, outcome }) => {
   test("runs the recorded scenario, and says whether its trace differs", async () => {

@@ -110,6 +110,11 @@ test("watch lists the test in a store, and serves each of its files", async () =
     expect(await get(`/${file.replaceAll(sep, "/")}`), file).toBe(readText(store, file));
 });
 
+test("a store keeps the verdict of Maelstrom where it differs from the strict one", async () => {
+  const store = join(copySamples("0.2.0/workbench"), "store");
+  expect(await listRuns(store)).toMatchObject([{ verdict: false, maelstromVerdict: true }]);
+});
+
 test("check finds the stored verdict in the history of a store", async () => {
   const cwd = copySamples("0.1.0/workbench/store/broadcast/20270108T091926.278Z-7");
   const args = ["check", "history.jsonl", "--model", "broadcast", "--compat", "--json"];
