@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import express from "express";
-import session, { type Cookie, type Store } from "express-session";
+import session, { type Store } from "express-session";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 import { MeshSessionStore } from "../../../mesh/adapters/express_session.ts";
@@ -57,9 +57,12 @@ test.each([{ expires: LARGEST_DATE }, { maxAge: Infinity }, { expires: Infinity 
   async (options) => {
     await using mesh = await Mesh.open();
     const store = new MeshSessionStore(mesh, { ttlMs: 2 ** 47 });
-    const saved = { cookie: Object.assign(new session.Cookie(), options) as Cookie, role: "admin" };
+    const saved = { cookie: Object.assign(new session.Cookie(), options), role: "admin" };
     await store.set("id", saved);
-    await store.set("renewed", { ...saved, cookie: { maxAge: HOUR_MS } as Cookie });
+    await store.set("renewed", {
+      ...saved,
+      cookie: Object.assign(new session.Cookie(), { maxAge: HOUR_MS }),
+    });
     await store.touch("renewed", saved);
     for (const id of ["id", "renewed"]) {
       expect(await store.get(id)).toMatchObject({ role: "admin" });
