@@ -42,7 +42,8 @@ test.each<[options: object, atLogin: object, ttlMsMin: number]>([
   [{ maxAge: false }, {}, 23 * HOUR_MS],
   [{}, { expires: new Date("9999-12-31") }, 4000 * YEAR_MS],
   [{}, { maxAge: 2 ** 47 }, 4000 * YEAR_MS],
-  [{}, { expires: LARGEST_DATE }, 4000 * YEAR_MS],
+  // express-session restarts the lifetime before it sends the cookie, so the largest date would overflow.
+  [{}, { expires: new Date(LARGEST_DATE.getTime() - HOUR_MS) }, 4000 * YEAR_MS],
 ])("keeps the login with the cookie options %j and %j", async (options, atLogin, ttlMsMin) => {
   await using mesh = await Mesh.open();
   const store = new MeshSessionStore(mesh);
