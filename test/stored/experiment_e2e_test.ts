@@ -69,18 +69,24 @@ test.for(Object.keys(OPTIONS) as Name[])(
   },
 );
 
-test("a journal gives back the verdict on each run", async () => {
-  const cwd = copySamples("0.2.0/experiment");
-  const stored = readRows(cwd, "verdicts.csv");
-  rmSync(join(cwd, "verdicts.csv"));
-  // Within its own release, changed code would repeat the runs instead of reading them.
-  const journal = readText(cwd, "verdicts.jsonl").replaceAll('"0.2.0"', '"99.0.0"');
-  writeFileSync(join(cwd, "verdicts.jsonl"), journal);
-  const line = "experiment --robots 4 --loss 0,1 --timeout 2s --seeds 2 --out verdicts.csv";
-  expect((await hearsayInProcess(line.split(" "), { cwd })).code).toBe(3);
-  expect(readRows(cwd, "verdicts.csv")).toMatchObject(stored);
-  expect(readText(cwd, "verdicts.jsonl")).toBe(journal);
-});
+test.for([
+  ["verdicts", "--loss 0,1 --timeout 2s", 3],
+  ["questions", "--loss 0,0.5", 0],
+] as const)(
+  "the journal %s.jsonl gives back the verdict on each run",
+  async ([name, more, exit]) => {
+    const cwd = copySamples("0.2.0/experiment");
+    const stored = readRows(cwd, `${name}.csv`);
+    rmSync(join(cwd, `${name}.csv`));
+    // Within its own release, changed code would repeat the runs instead of reading them.
+    const journal = readText(cwd, `${name}.jsonl`).replaceAll('"0.2.0"', '"99.0.0"');
+    writeFileSync(join(cwd, `${name}.jsonl`), journal);
+    const line = `experiment --robots 4 ${more} --seeds 2 --out ${name}.csv`;
+    expect((await hearsayInProcess(line.split(" "), { cwd })).code).toBe(exit);
+    expect(readRows(cwd, `${name}.csv`)).toMatchObject(stored);
+    expect(readText(cwd, `${name}.jsonl`)).toBe(journal);
+  },
+);
 
 test.for([
   ["the same options", [], 0],

@@ -51,6 +51,7 @@ test.for([
   ["observed", "0.1.0"],
   ["stream", "0.1.0"],
   ["idle", "0.2.0"],
+  ["hidden", "0.2.0/hidden"],
 ] as const)(
   "status and inspect show all that Redis has of the run %s from %s, and clean deletes it",
   async ([run, release]) => {
@@ -82,6 +83,11 @@ test("a run directory leads faults and export to the plan and the files in Redis
   const archive = await print("export", "won");
   for (const file of ["secret.txt", "report.html", "run.json"])
     expect(archive.includes(readText(RELEASE, "runs/won", file)), file).toBe(true);
+});
+
+test("the record of a run with a hidden secret opens", async () => {
+  const cwd = copySamples("0.2.0/hidden/runs");
+  expect(await newestRun(cwd)).toMatchObject({ run: "hidden", hasEnded: true });
 });
 
 test("watch serves the report of a run directory", async () => {
