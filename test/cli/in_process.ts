@@ -46,8 +46,10 @@ export function runInProcess(command: Command, args: readonly string[]): Promise
 async function capture(run: () => Promise<unknown>): Promise<CommandResult> {
   const output = { stdout: "", stderr: "" };
   const spies = (["stdout", "stderr"] as const).map((name) =>
-    vi.spyOn(process[name], "write").mockImplementation((text) => {
+    vi.spyOn(process[name], "write").mockImplementation((text, ...rest: unknown[]) => {
       output[name] += text.toString();
+      const onWritten = rest.at(-1);
+      if (typeof onWritten === "function") onWritten();
       return true;
     }),
   );
