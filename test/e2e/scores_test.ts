@@ -31,7 +31,8 @@ test("three nodes converge when the documented commands are run verbatim", async
   expect(starts).toHaveLength(3);
   await Promise.all(starts.map((line) => startScores(withPorts(line).split(" ").slice(3))));
 
-  const [update, state, gossip] = LINES.filter((line) => line.startsWith("curl")).map(withPorts);
+  const curls = LINES.filter((line) => line.startsWith("curl"));
+  const [update, state, encoded, gossip] = curls.map(withPorts);
   const alice = await runShell(update!);
   expect(alice).toMatch(/^\{"alice":\{"score":100,"timestamp":\d{19}\}\}\n$/);
   await eventually(async () => (await runShell(state!)) === alice);
@@ -41,6 +42,7 @@ test("three nodes converge when the documented commands are run verbatim", async
   const all = `${alice.trim().slice(0, -1)},${others!.slice(1)}}\n`;
   for (const port of ports)
     await eventually(async () => (await runShell(`curl -s localhost:${port}/state`)) === all);
+  expect(await runShell(encoded!)).toMatch(/^\{"José":\{"score":100,/);
 });
 
 test("matches the responses recorded from the reference server", async () => {
