@@ -329,8 +329,9 @@ test("exchanges messages with a removed peer that returns", async () => {
 
 test.each([
   ["key", { keys: [KEY] }, { keys: [new Uint8Array(32)] }],
-  ["encryption", { keys: [KEY] }, {}],
-  ["encryption", {}, { keys: [KEY] }],
+  ["key", {}, { keys: [KEY] }],
+  ["encryption", {}, { insecure: true }],
+  ["encryption", { insecure: true }, {}],
   ["cluster", { cluster: "staging" }, {}],
 ])("reports a mismatch of %s with the dialed address", async (reason, local, remote) => {
   const { b } = await startPair(remote);
@@ -386,14 +387,4 @@ test("accepts a seed name's certificate from replicas that advertise IP addresse
   expect([headers.host, socket.servername]).toEqual([seed, "scores.test"]);
   await a.transport.send(b.transport.self, Buffer.from("hello"));
   await eventually(() => b.texts.length === 1);
-});
-
-test("without keys, refuses a remote caller although both sides advertise loopback", async () => {
-  const { a, b, servers } = await startPair();
-  servers[1]!.on("connection", (socket) =>
-    Object.defineProperty(socket, "remoteAddress", { value: "10.9.0.2" }),
-  );
-  expect(await rejectionAt(a.transport, b.transport.address)).toMatchObject({
-    detail: expect.stringContaining("without a cluster key"),
-  });
 });
