@@ -74,8 +74,8 @@ export class SimulatedProcess {
       bindTcp: (ip, port) => this.#bindTcp(ip, port),
       lookup: (hostname) => this.#lookup(hostname),
       fileSystem: host.disk.fileSystem,
-      // Sockets on this platform are never on loopback, so no node asks for this key.
-      userKey: () => ({ kind: "unsafe", path: "mesh.key", problem: "it is not simulated" }),
+      // All hosts have the same user.
+      userKey: () => ({ kind: "stored", secret: "0".repeat(64), path: "mesh.key" }),
       warn: (error) => {
         this.warnings.push(error);
         warnings.push(error);

@@ -222,7 +222,7 @@ test("handle() works as a Fetch API request handler", async () => {
 });
 
 test("rejects invalid requests with the appropriate HTTP status code", async () => {
-  const { transport } = await open("a", "127.0.0.1:8081");
+  const { transport } = await open("a", "127.0.0.1:8081", { insecure: true });
   const body = pack([Uint8Array.of(1, 2, 3)]);
   const statuses: [number, Request][] = [
     [405, new Request("http://127.0.0.1/gossip")],
