@@ -25,7 +25,7 @@ test.each([true, false])("a node survives mutated responses (keys: %s)", async (
   const server = createServer();
   await once(server.listen(0, "127.0.0.1"), "listening");
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const seed = new HttpTransport({ self: "seed", address, keys });
+  const seed = new HttpTransport({ self: "seed", address, keys, insecure: true });
   await seed.start({ message() {}, malformed() {}, lost() {} });
   onTestFinished(() => server.close().closeAllConnections());
   onTestFinished(() => seed.close());
@@ -41,7 +41,12 @@ test.each([true, false])("a node survives mutated responses (keys: %s)", async (
   for (let i = 0; i < runs(25, 500); i++) {
     const id = `victim${i}`;
     const answered = once(hangups, `/${id}`);
-    const transport = new HttpTransport({ self: id, address: `127.0.0.1:1/${id}`, keys });
+    const transport = new HttpTransport({
+      self: id,
+      address: `127.0.0.1:1/${id}`,
+      keys,
+      insecure: true,
+    });
     const victim = await Mesh.open({ id, transport, peers: [address] });
     await answered;
     expect(victim.status().seeds).toHaveLength(1);
