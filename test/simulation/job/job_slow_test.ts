@@ -31,9 +31,11 @@ async function runWithFault(options: string, ...rules: Rule[]): Promise<RunResul
   const directory = await installJob();
   const faults = JSON.stringify({ rules });
   const command = `run --redis redis://redis --seed 1 --json --faults ${faults} ${options}`;
+  // With jitter, any additional Redis command would change the measured times.
+  const network = { latencyMs: 5, latencyJitterMs: 0 };
   const {
     runs: [run],
-  } = await simulate({}, async (sim) => {
+  } = await simulate(network, async (sim) => {
     const lines: string[] = [];
     await sim.redis("redis");
     await sim.host("a", "./machine_program.ts", {
