@@ -18,7 +18,7 @@ export interface MeshRateLimitStoreOptions {
   /**
    * Limiters with the same prefix and `windowMs` share their counts.
    *
-   * @default "rl:"
+   * @default "rl:" for a mesh's first limiter with this `windowMs`, "rl:2" for its second, and so on
    */
   readonly prefix?: string | undefined;
   /**
@@ -47,6 +47,9 @@ const WARNING_INTERVAL_MS = 60_000;
 /** The local counts of each mesh. Its limiters share them, as they share the limit. */
 const LOCAL_COUNTS = new WeakMap<Mesh, LocalCounts>();
 
+/** For each mesh and `windowMs`, the number of limiters that have no `prefix` option. */
+const UNNAMED_COUNTS = new WeakMap<Mesh, Map<number, number>>();
+
 /**
  * Counts hits in fixed windows of mesh time, so that all servers reset together. It never waits for
  * the network, so a limit can be exceeded by the hits that have yet to replicate. Create one store
@@ -68,8 +71,7 @@ const LOCAL_COUNTS = new WeakMap<Mesh, LocalCounts>();
  * ```
  */
 export class MeshRateLimitStore implements Store {
-  /** The `prefix` option. */
-  readonly prefix: string;
+  #prefix: string | undefined;
   readonly #mesh: Mesh;
   readonly #hits: MergedMap<number>;
   readonly #limit: SizeLimit;
@@ -78,17 +80,22 @@ export class MeshRateLimitStore implements Store {
 
   /** @throws InvalidValueError if an option is unknown or malformed. */
   constructor(mesh: Mesh, options: MeshRateLimitStoreOptions = {}) {
-    const { prefix = "rl:", sizeBytesMax, ...unknown } = options;
-    if (typeof prefix !== "string" || Object.keys(unknown).length > 0)
+    const { prefix, sizeBytesMax, ...unknown } = options;
+    if ((prefix !== undefined && typeof prefix !== "string") || Object.keys(unknown).length > 0)
       throw new InvalidValueError(
         `options must be { prefix?: string, sizeBytesMax?: number }, got ${inspect(options)}`,
       );
-    this.prefix = prefix;
+    this.#prefix = prefix;
     this.#mesh = mesh;
     this.#hits = mesh.map(MAP_NAME, { merge: "sum" });
     this.#limit = SizeLimit.of(mesh, MAP_NAME, { sizeBytesMax, heapShare: HEAP_SHARE });
     this.#local = LOCAL_COUNTS.get(mesh) ?? new LocalCounts(mesh, this.#limit);
     LOCAL_COUNTS.set(mesh, this.#local);
+  }
+
+  /** The `prefix` option, or its default. */
+  get prefix(): string {
+    return this.#prefix ?? "rl:";
   }
 
   /**
@@ -100,6 +107,12 @@ export class MeshRateLimitStore implements Store {
   init({ windowMs }: { readonly windowMs: number }): void {
     this.#windowMs = windowMs;
     this.#checkedWindowMs();
+    if (this.#prefix !== undefined) return;
+    // Servers that run the same program create their limiters in the same order.
+    const counts = UNNAMED_COUNTS.getOrInsert(this.#mesh, new Map());
+    const number = (counts.get(windowMs) ?? 0) + 1;
+    counts.set(windowMs, number);
+    this.#prefix = number === 1 ? "rl:" : `rl:${number}`;
   }
 
   get(client: string): ClientRateLimitInfo | undefined {

@@ -14,12 +14,24 @@ test("limiters share counts only if they have the same prefix and window length"
       rateLimit({ windowMs, store });
       return store;
     };
-    const stores = [storeOf(2000), storeOf(2000), storeOf(1000), storeOf(2000, "login")];
+    const stores = [storeOf(2000), storeOf(2000, "rl:"), storeOf(1000), storeOf(2000, "login")];
     // Both window lengths now end at the same time.
     await sim.sleep(3500 - (mesh.nowMs() % 2000));
     expect(stores.map((store) => store.increment("ann").totalHits)).toEqual([1, 2, 1, 1]);
     stores[0]!.resetAll();
     expect(stores.map((store) => store.get("ann")?.totalHits ?? 0)).toEqual([0, 0, 1, 1]);
+  }));
+
+test("limiters without a prefix have their own counts, which they share with other servers", () =>
+  simulateMesh(async (sim) => {
+    const [a, b] = (await sim.openAll(["a", "b"])).map((mesh) => {
+      const stores = [new MeshRateLimitStore(mesh), new MeshRateLimitStore(mesh)];
+      for (const store of stores) rateLimit({ windowMs: 2 ** 30, store });
+      return stores;
+    });
+    for (const index of [0, 1, 1]) a![index]!.increment("ann");
+    await sim.sleep(1000);
+    expect(b!.map((store) => store.get("ann")?.totalHits)).toEqual([1, 2]);
   }));
 
 test("windows end at multiples of windowMs, so a new client can get the limit twice in a row", () =>
