@@ -62,6 +62,10 @@ function run(line: string, cwd: string) {
   return hearsayInProcess(line.split(" "), { cwd });
 }
 
+function experiment(options: string): string {
+  return `experiment ${options} --jobs 1 --out a.csv`;
+}
+
 function read(cwd: string, name: string): string {
   return readFileSync(join(cwd, name), "utf8");
 }
@@ -103,8 +107,8 @@ describe.for(Object.entries(OUTPUTS))("%s", ([option, [start, file]]) => {
     const change = { run: "--secret", check: "--initial-value" }[start.split(" ")[0]!] ?? "--seed";
     for (const value of ["1", "2"]) {
       const args = [...line.split(" "), file, change, value];
-      const start = option === "run --out" ? hearsay : hearsayInProcess;
-      const { code, stderr } = await start(args, { cwd });
+      const perform = option === "run --out" ? hearsay : hearsayInProcess;
+      const { code, stderr } = await perform(args, { cwd });
       expect(code, stderr).toBeLessThan(2);
       texts.push(read(cwd, file));
     }
@@ -182,7 +186,6 @@ test("--out refuses a device, which --report accepts", REQUIRES_POSIX, async () 
 
 describe("an experiment under the --out of another", () => {
   const FIRST = "--protocol rumor --loss 0,0.2 --seeds 2";
-  const experiment = (options: string): string => `experiment ${options} --jobs 1 --out a.csv`;
 
   test.for([
     ["no run in common", "--protocol flood --robots 5,6 --seeds 2"],
