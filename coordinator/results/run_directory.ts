@@ -13,7 +13,7 @@ import {
   type WriteStream,
 } from "node:fs";
 import { access, constants, mkdir, readdir, readFile, rename, rm } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { makeDirectories } from "../../lib/platform/make_directories.ts";
 import { removeTemporaryFiles, writeAtomically } from "../../lib/storage/write_atomically.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
@@ -159,21 +159,22 @@ export class RunDirectory {
 
 /**
  * Returns the kind of `run --out`. A secret has no format, so the file must equal this run's secret,
- * or that of an earlier run in `dir`.
+ * or still be as an earlier run in `dir` wrote it.
  */
 export function secretOutput(secret: Uint8Array, dir: string): OutputKind {
   return {
-    name: `this secret or that of an earlier run in ${dir}`,
+    name: `this secret, or the --out of an earlier run in ${dir}`,
     // The atomic rename would replace a device, and a pipe would block the coordinator.
     needsRegularFile: true,
     matches(_, path) {
-      const { size } = statSync(path);
+      const out = `"out": ${JSON.stringify(resolve(path))}`;
       const earlier = globSync(`*/${RESULT_FILE}`, { cwd: dir })
         .map((name) => join(dir, name))
-        .filter((file) => existsSync(file) && statSync(file).size === size);
-      if (size !== secret.length && earlier.length === 0) return false;
-      const bytes = readFileSync(path);
-      return bytes.equals(secret) || earlier.some((file) => bytes.equals(readFileSync(file)));
+        .filter((file) => existsSync(join(file, "../run.json")))
+        .filter((file) => readFileSync(join(file, "../run.json")).includes(out));
+      const isEqual = (bytes: Uint8Array): boolean =>
+        bytes.length === statSync(path).size && readFileSync(path).equals(bytes);
+      return isEqual(secret) || earlier.some((file) => isEqual(readFileSync(file)));
     },
   };
 }

@@ -24,7 +24,7 @@ import { decodeText } from "../platform/read_input.ts";
 import { UserError, type UserExitCode } from "../platform/user_error.ts";
 
 /** Enough for the header of any output. */
-const START_BYTES = 4096;
+const START_BYTES = 65_536;
 
 const REASONS: Record<string, string> = {
   EACCES: "permission denied",
@@ -36,7 +36,7 @@ const REASONS: Record<string, string> = {
 
 /** A format that a command writes. */
 export interface OutputKind {
-  /** The format's name in an error, such as `an HTML page`. */
+  /** The format's name in an error, such as `a replay file`. */
   readonly name: string;
   /** Checks whether an existing file has this format, given the text at its start. */
   readonly matches: (start: string, path: string) => boolean;
@@ -45,8 +45,8 @@ export interface OutputKind {
 }
 
 export const PAGE_OUTPUT: OutputKind = {
-  name: "an HTML page",
-  matches: (start) => /^\s*<(!doctype html|html)\b/i.test(start),
+  name: "a page that hearsay wrote",
+  matches: (start) => /^<!doctype html>.*<title>[^<]* · hearsay<\/title>/s.test(start),
 };
 
 /** An output's path, unless the user has not asked for it, and its kind. */
@@ -138,6 +138,7 @@ function checkWritable(path: string, { needsRegularFile }: OutputKind): void {
   const existing = statSync(path, { throwIfNoEntry: false });
   if (existing?.isDirectory() || /[/\\]$/.test(path)) throw new Error("is a directory");
   if (existing) accessSync(path, constants.W_OK);
+  else if (lstatSync(path, { throwIfNoEntry: false })) throw new Error("it is a broken link");
   // The temporary file goes into the directory, which a writer may also list and sync.
   if (existing?.isFile() ?? true)
     accessSync(directory, constants.R_OK | constants.W_OK | constants.X_OK);

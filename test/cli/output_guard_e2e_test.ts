@@ -17,6 +17,7 @@ import { hearsay, tempDirectory } from "../support/hearsay.ts";
 import { REQUIRES_POSIX } from "../support/requirements.ts";
 import { readCsv } from "./experiment/support.ts";
 import { hearsayInProcess } from "./in_process.ts";
+import { copySamples } from "../stored/support.ts";
 
 const STUCK = "export default { promisesConvergence: true, start: () => ({ onTick() {} }) };\n";
 
@@ -29,6 +30,7 @@ const FILES = {
   "plan.json": '{ "rules": [] }\n',
   "history.edn": "{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read}\n",
   "picture.svg": "<svg></svg>\n",
+  "site.html": "<!doctype html><html><head><title>My site</title></head></html>\n",
   "notes.txt": "my notes\n",
 };
 
@@ -113,6 +115,10 @@ describe.for(Object.entries(OUTPUTS))("%s", ([option, [start, file]]) => {
       texts.push(read(cwd, file));
     }
     expect(new Set(["", ...texts]).size).toBe(3);
+    if (option !== "run --out") return;
+    // An original is not an earlier output, even if a run has a copy of it.
+    writeFileSync(join(cwd, "original.txt"), texts[0]!);
+    await expectRefusal(`${line} original.txt`, cwd, "original.txt", /it exists and is not/);
   });
 
   test.for([
@@ -153,7 +159,7 @@ test("a replay's report replaces neither the replay file nor a source file", asy
   const cwd = project();
   await run("sim --robots 3 --protocol stuck.mjs --no-shrink --save-failure saved", cwd);
   for (const file of ["saved", "stuck.mjs", "notes.txt"])
-    await expectRefusal(`sim --replay saved --report ${file}`, cwd, file, /input|not an HTML/);
+    await expectRefusal(`sim --replay saved --report ${file}`, cwd, file, /input|not a page/);
 });
 
 test("two outputs cannot share a file that does not exist yet", REQUIRES_POSIX, async () => {
@@ -161,6 +167,17 @@ test("two outputs cannot share a file that does not exist yet", REQUIRES_POSIX, 
   symlinkSync(".", join(cwd, "here"));
   const line = "sim --protocol push-sum --report both --curve here/both";
   await expectRefusal(line, cwd, "notes.txt", /also another output/);
+});
+
+test("a broken link is refused before the run", REQUIRES_POSIX, async () => {
+  const cwd = project();
+  symlinkSync("missing/page.html", join(cwd, "link"));
+  await expectRefusal("sim --report link", cwd, "notes.txt", /broken link/);
+});
+
+test("a page of release 0.1.0 is replaced", async () => {
+  const cwd = copySamples("0.1.0/runs/won");
+  expect((await run("sim --report report.html", cwd)).code).toBe(0);
 });
 
 test("the default name of a replay file is guarded too", async () => {

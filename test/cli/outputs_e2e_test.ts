@@ -29,13 +29,15 @@ test.for([
   },
 );
 
+const OLD_PAGE = "<!doctype html><title>Old · hearsay</title>";
+
 test("a report that does not fit leaves the previous one", REQUIRES_POSIX, async () => {
   const cwd = tempDirectory();
-  writeFileSync(join(cwd, "r.html"), "<html>previous");
+  writeFileSync(join(cwd, "r.html"), OLD_PAGE);
   const { stderr } = await hearsay(["sim", "--report", "r.html"], { cwd, launcher: withSpace(8) });
   expect(stderr).toContain("cannot write the report r.html");
   expect(readdirSync(cwd)).toEqual(["r.html"]);
-  expect(readFileSync(join(cwd, "r.html"), "utf8")).toBe("<html>previous");
+  expect(readFileSync(join(cwd, "r.html"), "utf8")).toBe(OLD_PAGE);
 });
 
 test(

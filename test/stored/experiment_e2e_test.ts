@@ -19,6 +19,8 @@ const OPTIONS = {
   real: "--robots 2 --seeds 1 --real",
 };
 
+const STORED_PAGE = "<!doctype html><title>Old · hearsay</title>";
+
 type Name = keyof typeof OPTIONS;
 
 function repeat(name: Name, cwd: string, ...more: readonly string[]): Promise<CommandResult> {
@@ -42,7 +44,7 @@ function readRows(cwd: string, file: string): object[] {
 /** Copies the samples, and adds the page, whose content no command reads. */
 function copyWithPage(): string {
   const cwd = copySamples("0.1.0/experiment");
-  writeFileSync(join(cwd, "observed.html"), "<html>the stored page");
+  writeFileSync(join(cwd, "observed.html"), STORED_PAGE);
   return cwd;
 }
 
@@ -113,7 +115,7 @@ test("--again replaces the results of an older release with this one's", async (
   const [, ...stored] = parseLines(readText(cwd, "observed.jsonl"));
   expect(summaryOf(await repeat("observed", cwd, "--again")).hearsay).toBe(VERSION);
   for (const { id } of stored) expect(readText(cwd, "observed.jsonl")).not.toContain(id);
-  expect(readText(cwd, "observed.html")).not.toBe("<html>the stored page");
+  expect(readText(cwd, "observed.html")).not.toBe(STORED_PAGE);
 });
 
 test("a journal with an unknown header is refused and left untouched", async () => {

@@ -205,7 +205,7 @@ it("refuses a report that would overwrite a history, even one that is not being 
   writeFileSync(file, WRITE);
   expect(await check(`register --report ${file}`, WRITE)).toMatchObject({
     code: 2,
-    stderr: expect.stringContaining("is not an HTML page"),
+    stderr: expect.stringContaining("is not a page"),
   });
 });
 

@@ -63,5 +63,5 @@ test.for([
   ["timer", 14],
 ] as const)("three robots with %s ticks need %i connections", ([ticks, connections]) => {
   const size = { run, robots: 3, copies: 2, secret: new Uint8Array(10), ticks };
-  expect(runRequirements(size)).toEqual({ run, connections, bytes: 20 });
+  expect(runRequirements(size)).toEqual({ run, connections, bytes: 20, isSecretHidden: true });
 });
