@@ -17,7 +17,7 @@ import { inspect } from "node:util";
 import { type SessionData, Store } from "express-session";
 import { InvalidValueError, type Mesh, type MeshMap } from "../mod.ts";
 import { SizeLimit } from "./size_limit.ts";
-import { StoreGroup, type StoreGroupOptions } from "./store_group.ts";
+import { StoreGroup, type StoreGroupOptions, TTL_MS_MAX } from "./store_group.ts";
 
 /** Options for {@linkcode MeshSessionStore}. */
 export interface MeshSessionStoreOptions extends StoreGroupOptions {
@@ -75,9 +75,6 @@ type SavedSession = SessionData & {
 /** A renewed session outlives its cookie by at most this share of its lifetime, and by a minute. */
 const RENEWAL_MARGIN = 0.01;
 const RENEWAL_MARGIN_MS_MAX = 60_000;
-
-/** The longest time to live that a mesh supports. */
-const TTL_MS_MAX = 2 ** 47;
 
 /** The longest lifetime of a session, about 4,460 years. It leaves room for the margin of a renewal. */
 const SESSION_TTL_MS_MAX = TTL_MS_MAX - RENEWAL_MARGIN_MS_MAX;

@@ -17,7 +17,7 @@ import {
 } from "../mod.ts";
 import { checkPeerVersion } from "./peer_version.ts";
 import { SizeLimit } from "./size_limit.ts";
-import { StoreGroup, type StoreGroupOptions } from "./store_group.ts";
+import { StoreGroup, type StoreGroupOptions, TTL_MS_MAX } from "./store_group.ts";
 
 checkPeerVersion("keyv", "5.5", (keyv as Partial<typeof keyv>).Keyv?.prototype, "getRaw");
 
@@ -227,7 +227,7 @@ export class MeshKeyvStore extends EventEmitter {
       this.#warnOnce(excess);
       return false;
     }
-    map.set(storedKey, value, { ttlMs });
+    map.set(storedKey, value, { ttlMs: ttlMs && Math.min(ttlMs, TTL_MS_MAX) });
     map.trim({ sizeBytesMax: Math.max(this.#limit.bytes, map.sizeBytes - EVICTION_BYTES_MAX) });
     return true;
   }
@@ -321,8 +321,6 @@ function describeExcess(storedKey: string, value: string): string | undefined {
 }
 
 function checkTtl(ms: number | undefined, name = "ttl"): void {
-  if (ms === undefined || (Number.isFinite(ms) && ms >= 0)) return;
-  throw new InvalidValueError(
-    `${name} must be a non-negative number of milliseconds, got ${inspect(ms)}`,
-  );
+  if (ms === undefined || (typeof ms === "number" && !Number.isNaN(ms))) return;
+  throw new InvalidValueError(`${name} must be a number of milliseconds, got ${inspect(ms)}`);
 }

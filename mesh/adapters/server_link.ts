@@ -16,6 +16,7 @@ import * as socketIoAdapter from "socket.io-adapter";
 import { type DroppedRecipient, type Mesh, MeshClosedError, type MeshMap } from "../mod.ts";
 import { type DropNotice, FairSender } from "./fair_sender.ts";
 import { GapDetector } from "./gap_detector.ts";
+import { setImmediate } from "node:timers/promises";
 
 const { MessageType } = socketIoAdapter;
 type MessageType = socketIoAdapter.MessageType;
@@ -218,8 +219,13 @@ export class ServerLink {
     if (!this.#mesh.isClosed) this.#servers.delete(this.#id);
   }
 
-  requestsEnded(): Promise<unknown> {
-    return Promise.all(this.#requests.values().map(({ ended }) => ended.promise));
+  /** Waits for the pending requests, and for a while also for those that their callers make next. */
+  async requestsEnded(): Promise<void> {
+    const endMs = performance.now() + CLOSING_TIMEOUT_MS;
+    while (this.#requests.size > 0 && performance.now() < endMs) {
+      await Promise.all(this.#requests.values().map(({ ended }) => ended.promise));
+      await setImmediate();
+    }
   }
 
   #listenForReplies(): void {

@@ -7,6 +7,9 @@
 import { inspect } from "node:util";
 import { InvalidValueError, type Mesh, type ReadGroup } from "../mod.ts";
 
+/** The longest time to live that a mesh supports, about 4,460 years. */
+export const TTL_MS_MAX = 2 ** 47;
+
 /** The options that the session store and the cache have in common. */
 export interface StoreGroupOptions {
   /**

@@ -76,7 +76,7 @@ test("a write that is too large or fails removes the old value everywhere", asyn
   await expectEverywhere("pages", { a: 1, b: 1, c: 1, d: 1 });
   expect(await call(1, "pages", "set", "a", large)).toBe(false);
   const batch = [
-    { key: "b", value: 2, ttl: 2 ** 48 },
+    { key: "b", value: 2, ttl: "60" },
     { key: "c", value: 2 },
   ];
   expect(await call(2, "pages", "setMany", batch)).toMatch(/^InvalidValueError/);

@@ -31,13 +31,13 @@ it("reads the third argument of set() as a TTL", async () => {
   expect(await keyv.has("day")).toBe(true);
 });
 
-it.each([NaN, Infinity, -1, "60"])("rejects the TTL %o and removes the old value", async (ttl) => {
+it.each([NaN, "60"])("rejects the TTL %o and removes the old value", async (ttl) => {
   const plain = new Keyv(createStore(), { throwOnErrors: true });
   for (const keyv of [plain, createKeyv(mesh)]) {
     const entries = [{ key: "a", value: "new", ttl }];
     for (const write of [() => keyv.set("a", "new", ttl), () => keyv.setMany(entries)]) {
       await keyv.set("a", "old");
-      await expect(write()).rejects.toThrow("ttl must be a non-negative number");
+      await expect(write()).rejects.toThrow("ttl must be a number");
       expect(await keyv.get("a")).toBeUndefined();
     }
   }

@@ -7,7 +7,7 @@ import { InvalidValueError, Mesh } from "../../../mesh/mod.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 
 const TTL_MS = 600_000;
-const MALFORMED_TTLS = [NaN, Infinity, -1, "60", {}] as number[];
+const MALFORMED_TTLS = [NaN, "60", {}] as number[];
 
 describe.each([
   ["set", (keyv: Keyv, value: unknown, ttl: number) => keyv.set("a", value, ttl)],
@@ -23,13 +23,25 @@ describe.each([
       await keyv.set("a", "old");
       await expect(write(keyv, "new", ttl)).rejects.toThrow(InvalidValueError);
       expect(await keyv.has("a")).toBe(false);
-      expect(() => createKeyv(mesh, { ttl })).toThrow(/^ttl must be a non-negative number/);
+      expect(() => createKeyv(mesh, { ttl })).toThrow(/^ttl must be a number/);
     }),
+  );
+
+  test.each([-5, 0, 2 ** 48, Number.MAX_SAFE_INTEGER, Infinity])(
+    "treats the TTL %d as Keyv's own store does",
+    (ttl) =>
+      simulateMesh(async (sim) => {
+        const results = [];
+        for (const keyv of [createKeyv(await sim.open("a")), new Keyv()]) {
+          await keyv.set("a", "old");
+          results.push([await write(keyv, "new", ttl), await keyv.get("a")]);
+        }
+        expect(results[0]).toEqual(results[1]);
+      }),
   );
 
   test.each([
     ["a value that cannot be serialized", { toJSON: () => JSON.parse("{") as unknown }, TTL_MS],
-    ["a TTL over the mesh's limit", "new", 2 ** 48],
   ])("reports %s and removes the old value", (_case, value, ttl) =>
     simulateMesh(async (sim) => {
       const keyv = createKeyv(await sim.open("a"));

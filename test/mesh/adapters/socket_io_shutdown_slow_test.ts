@@ -63,6 +63,17 @@ test.each(["/", "/chat"])(
   },
 );
 
+test("io.close() waits for a handler that makes one request after another", async () => {
+  const { staying, closing, ids } = await startPair();
+  const answers: string[] = [];
+  closing.socket.on("disconnect", async () => {
+    for (let i = 0; i < 3; i++) answers.push(...(await ids()));
+  });
+  await closing.io.close();
+  await closing.mesh.close();
+  expect([answers, closing.errors]).toEqual([Array(3).fill(staying.socket.id), []]);
+});
+
 test("a handler that is slower than io.close() gets answers until the mesh is closed", async () => {
   const { staying, closing, ids } = await startPair();
   await closing.io.close();
