@@ -104,6 +104,8 @@ export async function explainGuess(
     return "'playground' takes no arguments: choose the protocol and its settings in the page";
   if (CHECKING_COMMANDS.includes(word) && hasStrictFlag(args))
     return `unknown option '--strict': '${word}' is strict by default, so omit it; --compat gives the verdict of the original checkers`;
+  if (word === "scores" && args.includes("--no-get-updates"))
+    return "unknown option '--no-get-updates': a browser can no longer update a score with GET, so omit it";
   // No command has a dot in its name, so no command is mistaken for a file.
   const isProtocol =
     PROTOCOL_NAMES.includes(withoutParameters(word)) ||
