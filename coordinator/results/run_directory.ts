@@ -167,6 +167,7 @@ export function secretOutput(secret: Uint8Array, dir: string): OutputKind {
     // The atomic rename would replace a device, and a pipe would block the coordinator.
     needsRegularFile: true,
     matches(_, path) {
+      // A search needs no parsing, so a damaged run.json of an unrelated run does no harm.
       const out = `"out": ${JSON.stringify(resolve(path))}`;
       const earlier = globSync(`*/${RESULT_FILE}`, { cwd: dir })
         .map((name) => join(dir, name))

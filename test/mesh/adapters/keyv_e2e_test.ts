@@ -76,9 +76,10 @@ test("a write that is too large or fails removes the old value everywhere", asyn
   await expectEverywhere("pages", { a: 1, b: 1, c: 1, d: 1 });
   expect(await call(1, "pages", "set", "a", large)).toBe(false);
   const batch = [
-    { key: "b", value: 2, ttl: "60" },
+    { key: "b", value: 2 },
+    { key: 5, value: 2 },
     { key: "c", value: 2 },
   ];
-  expect(await call(2, "pages", "setMany", batch)).toMatch(/^InvalidValueError/);
+  expect(await call(2, "pages", "setMany", batch)).toMatch(/^InvalidTypeError/);
   await expectEverywhere("pages", { d: 1 });
 });
