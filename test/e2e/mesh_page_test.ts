@@ -168,7 +168,7 @@ for (const [rows, tier] of SIGNALS)
 
 for (const [rows, tier] of SIGNALS)
   test.each(rows)("the booking server hands off its bookings on %s", tier, async (signal) => {
-    await using peer = await Mesh.open();
+    await using peer = await Mesh.open({ insecure: true });
     const [port] = await freePorts(1);
     const source = readFileSync(join(ROOT, "docs/examples/booking/server.mjs"), "utf8")
       .replace('bind: "0.0.0.0:7946", peers', `peers: ["${peer.status().address}"]`)

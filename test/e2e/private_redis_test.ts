@@ -16,7 +16,7 @@ test("the private Redis requires a password that only the owner's commands have"
   if (cliOf(redisBinary()) === undefined) context.skip("requires redis-cli");
   const cwd = tempDirectory();
   const out = join(cwd, "out.txt");
-  writeFileSync(out, "readable by all", { mode: 0o644 });
+  writeFileSync(out, "", { mode: 0o644 });
   const options = { cwd, env: { HEARSAY_REDIS_PASSWORD: "meant for another server" } };
   const args = "run --run demo --robots 1 --quiet-period 0 --json --out out.txt".split(" ");
   const run = startHearsay([...args, ...BLOCK_CLAIMS], options);

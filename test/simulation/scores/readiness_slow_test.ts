@@ -18,7 +18,7 @@ async function run(program: (sim: Simulation) => Promise<void>): Promise<void> {
 async function start(sim: Simulation, node: string, flags: string): Promise<string[]> {
   const lines: string[] = [];
   await sim.host(node, new URL("bin/hearsay.mjs", ROOT), {
-    args: `scores --id ${node} --bind 0.0.0.0:8081 ${flags}`.split(" "),
+    args: `scores --id ${node} --bind 0.0.0.0:8081 --insecure ${flags}`.split(" "),
     readOnly: [ROOT],
     onOutput: (line) => void lines.push(line),
   });
