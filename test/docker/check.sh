@@ -459,7 +459,8 @@ two_machines() {
   compose -p hearsay-second logs robot >"$log"
   grep -q robot-joined "$log" || fail "the second machine ran no robot"
   [ "$(compose port redis 6379)" = "$HEARSAY_REDIS_BIND:6379" ] || fail "Redis is not on the requested address"
-  compose exec -T redis env -u REDISCLI_AUTH redis-cli ping | grep -q NOAUTH || fail "Redis accepts anonymous clients"
+  # This path skips the wrapper of redis-cli, which would log in.
+  compose exec -T redis env PATH=/usr/local/bin:/usr/bin redis-cli ping | grep -q NOAUTH || fail "Redis accepts anonymous clients"
 }
 
 workers() {
