@@ -117,7 +117,7 @@ describe("an observed run", REQUIRES_SIM_REDIS, () => {
 
   test.for([
     ["coordinator", "host", /run-overdue/],
-    ["host", "coordinator", /the run failed: timed out .* no robot to observe/],
+    ["host", "coordinator", /inconclusive: timed out .* no robot to observe/],
   ] as const)("ends if its %s is gone for good", LONG, async ([victim, survivor, message]) => {
     const directory = await installJob();
     const commands = {
