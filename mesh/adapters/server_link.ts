@@ -27,7 +27,7 @@ const ANNOUNCE_TIMEOUT_MS = 1000;
 /** How long a closing server waits for the answers to a request. It is short, as it delays a shutdown. */
 const CLOSING_TIMEOUT_MS = 2000;
 
-export interface LinkOptions {
+export interface ServerLinkOptions {
   readonly name: string;
   readonly requestTimeoutMs: number;
   readonly onError: (error: Error) => void;
@@ -90,7 +90,7 @@ export class ServerLink {
   readonly receivers = new Map<string, Receiver>();
   isOpen = true;
   readonly #mesh: Mesh;
-  readonly #settings: LinkOptions;
+  readonly #settings: ServerLinkOptions;
   readonly #topic: string;
   /** This server's ID: a random part, a colon and the mesh member's ID. */
   readonly #id: string;
@@ -105,7 +105,7 @@ export class ServerLink {
   readonly #gaps: GapDetector;
   readonly #sender: FairSender;
 
-  constructor(mesh: Mesh, settings: LinkOptions) {
+  constructor(mesh: Mesh, settings: ServerLinkOptions) {
     this.#mesh = mesh;
     this.#settings = settings;
     this.#topic = `socket.io:${settings.name}`;
