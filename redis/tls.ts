@@ -4,12 +4,11 @@
  *
  * @module
  */
-import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 
 import { usageError } from "../lib/platform/user_error.ts";
-import { decodeText } from "../lib/platform/read_input.ts";
+import { CREDENTIAL_BYTES_MAX, readText } from "../lib/platform/read_input.ts";
 
 /** Environment variables for the CA certificate, client certificate and client key paths (PEM). */
 const VARIABLES = {
@@ -30,12 +29,8 @@ export function tlsOptions(env: NodeJS.ProcessEnv): ConnectionOptions {
   for (const [option, variable] of Object.entries(VARIABLES)) {
     const path = env[variable];
     if (path === undefined || path === "") continue;
-    try {
-      options[option as keyof typeof VARIABLES] = decodeText(readFileSync(path));
-    } catch (error) {
-      const { code = "unknown error" } = error as NodeJS.ErrnoException;
-      throw usageError(`cannot read the ${variable} file ${path}: ${code}`);
-    }
+    const text = readText(path, `${variable} file`, CREDENTIAL_BYTES_MAX);
+    options[option as keyof typeof VARIABLES] = text;
   }
   if ((options.cert === undefined) !== (options.key === undefined)) {
     throw usageError(`${VARIABLES.cert} and ${VARIABLES.key} must be set together`);

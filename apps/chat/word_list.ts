@@ -4,17 +4,19 @@
  *
  * @module
  */
-import { readFileSync } from "node:fs";
 import { type ModerationVerdict, Moderator } from "./core/moderation/moderator.ts";
 import { readWords } from "./core/moderation/words.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { decodeText } from "../../lib/platform/read_input.ts";
+import { MIB, readText } from "../../lib/platform/read_input.ts";
 
 /**
  * How often to check whether the word list file has changed. Polling is cheap and works regardless
  * of how an editor saves the file.
  */
 const POLL_INTERVAL_MS = 500;
+
+/** Room for about 100,000 entries. Public lists have a few thousand. */
+const WORD_LIST_BYTES_MAX = MIB;
 
 export class WordList implements Disposable {
   readonly #path: string;
@@ -54,9 +56,9 @@ export class WordList implements Disposable {
 
   /** Reloads the file and returns whether it changed. */
   #reload(): boolean {
+    const text = readText(this.#path, "word list", WORD_LIST_BYTES_MAX);
+    if (text === this.#text) return false;
     try {
-      const text = decodeText(readFileSync(this.#path));
-      if (text === this.#text) return false;
       this.#moderator = new Moderator(readWords(text));
       this.#text = text;
       return true;

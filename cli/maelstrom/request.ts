@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { existsSync, globSync, readFileSync } from "node:fs";
+import { existsSync, globSync } from "node:fs";
 import { realpath } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import {
@@ -25,7 +25,7 @@ import {
 import { addPlans } from "../../coordinator/settings/faults.ts";
 import { announceReplayedCode, readReplay } from "../shared/read_replay.ts";
 import type { SeedFlags } from "../shared/seed_flags.ts";
-import { decodeText } from "../../lib/platform/read_input.ts";
+import { MIB, readText } from "../../lib/platform/read_input.ts";
 
 export interface TestFlags
   extends
@@ -142,16 +142,14 @@ function collectNodeNames({
   );
 }
 
+/** Ample for the most nodes, with long names and comments. */
+const NODE_LIST_BYTES_MAX = MIB;
+
 function readNames(file: string): string[] {
-  try {
-    return decodeText(readFileSync(file))
-      .split("\n")
-      .map((line) => line.trim())
-      .filter((line) => line !== "");
-  } catch (error) {
-    const reason = (error as NodeJS.ErrnoException).code ?? String(error);
-    throw new UserError(`cannot read --nodes-file ${file}: ${reason}`, 2);
-  }
+  return readText(file, "node list", NODE_LIST_BYTES_MAX)
+    .split("\n")
+    .map((line) => line.trim())
+    .filter((line) => line !== "");
 }
 
 /**

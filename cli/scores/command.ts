@@ -19,7 +19,7 @@ import {
 } from "../shared/mesh_flags.ts";
 import { clusterOption, keyFileOption } from "../shared/shared_options.ts";
 import { commandLogger, withFlagNames } from "../shared/mesh_logger.ts";
-import { readText } from "../../lib/platform/read_input.ts";
+import { CREDENTIAL_BYTES_MAX, readText } from "../../lib/platform/read_input.ts";
 import { allowedHostsOption } from "../shared/serve.ts";
 import { onSignals } from "../shared/signals.ts";
 import {
@@ -158,7 +158,10 @@ async function runServer(flags: Flags): Promise<void> {
       ...(tokenFile !== undefined && { token: readToken(tokenFile) }),
       ...clusterOptionsOf(flags),
       ...(tlsCert !== undefined && {
-        tls: { cert: readText(tlsCert, "certificate"), key: readText(tlsKey!, "key") },
+        tls: {
+          cert: readText(tlsCert, "certificate", CREDENTIAL_BYTES_MAX),
+          key: readText(tlsKey!, "key", CREDENTIAL_BYTES_MAX),
+        },
       }),
     });
     process.stdout.write(`${server.mesh.id} listening on ${server.url}\n`);

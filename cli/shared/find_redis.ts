@@ -5,7 +5,8 @@
  * @module
  */
 import { randomBytes } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
+import { CREDENTIAL_BYTES_MAX, readText } from "../../lib/platform/read_input.ts";
 import { cacheDirectory } from "../../lib/platform/paths.ts";
 import {
   type FindOptions,
@@ -133,7 +134,7 @@ export async function findRedisWith(
 function readComposePassword(url: string | undefined, env: NodeJS.ProcessEnv): string | undefined {
   const file = env["HEARSAY_COMPOSE_PASSWORD_FILE"];
   if (!file || env["HEARSAY_REDIS_PASSWORD"] || url !== COMPOSE_URL) return undefined;
-  return existsSync(file) ? readFileSync(file, "utf8") : undefined;
+  return existsSync(file) ? readText(file, "password file", CREDENTIAL_BYTES_MAX) : undefined;
 }
 
 /**

@@ -8,7 +8,7 @@ import {
   parseSecrets,
   PASSPHRASE_LENGTH_MIN,
 } from "../../mesh/transport/datagrams/cluster_secret.ts";
-import { readText } from "../../lib/platform/read_input.ts";
+import { CREDENTIAL_BYTES_MAX, readText } from "../../lib/platform/read_input.ts";
 
 type SecretKind = "key" | "token";
 
@@ -37,7 +37,7 @@ export function readToken(path: string): string {
 }
 
 function readSecrets(path: string, kind: SecretKind): string[] {
-  const text = readText(path, `${kind} file`);
+  const text = readText(path, `${kind} file`, CREDENTIAL_BYTES_MAX);
   try {
     const secrets = parseSecrets(text);
     if (secrets.length > 0) return secrets;

@@ -5,7 +5,11 @@
  */
 import { existsSync, realpathSync } from "node:fs";
 import { dirname, relative, resolve, sep } from "node:path";
-import { parseReplay, type ReplayFormat } from "../../lib/simulation/replay_file.ts";
+import {
+  parseReplay,
+  REPLAY_BYTES_MAX,
+  type ReplayFormat,
+} from "../../lib/simulation/replay_file.ts";
 import { usageError } from "../../lib/platform/user_error.ts";
 import { readText } from "../../lib/platform/read_input.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
@@ -16,7 +20,7 @@ import { printNotice } from "../../ui/terminal/wrap.ts";
  * @throws UserError (exit code 2) if it is unreadable or does not match `format`.
  */
 export function readReplay<T>(path: string, format: ReplayFormat<T>): T {
-  const parsed = parseReplay(readText(path, "replay file"), format);
+  const parsed = parseReplay(readText(path, "replay file", REPLAY_BYTES_MAX), format);
   if (parsed.ok) return parsed.replay;
   throw usageError(`cannot use the replay file ${path}: ${parsed.problem}`);
 }

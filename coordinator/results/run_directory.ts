@@ -21,7 +21,6 @@ import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 import { RESULT_FILE, resultDirectory } from "../../robots/redis/result_directory.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { curveCsv, type RunObservation } from "../../lib/gossip/observation.ts";
-import { decodeText } from "../../lib/platform/read_input.ts";
 import { notWritable, type OutputKind } from "../../lib/storage/write_output.ts";
 
 /** File options for the event log, because the evidence of an invariant violation quotes the secret. */
@@ -231,7 +230,7 @@ export async function newestRun(dir: string): Promise<RecordedRun | undefined> {
  */
 export async function readRunRecord(directory: string): Promise<RecordedRun | undefined> {
   try {
-    const content = decodeText(await readFile(join(directory, "run.json")));
+    const content = (await readFile(join(directory, "run.json"), "utf8")).trim();
     const record = JSON.parse(content) as Record<string, unknown>;
     const { run, redis, redisDirectory, startedAt, result } = record;
     if (typeof run !== "string" || !isRunName(run) || typeof redis !== "string") return undefined;

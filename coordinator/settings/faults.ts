@@ -7,7 +7,7 @@ import type { FaultPlan, Rule } from "../../lib/faults/plan.ts";
 import { networkRules } from "../../lib/faults/network_rules.ts";
 import { refuseInvalid, usageError } from "../../lib/platform/user_error.ts";
 import { parsePlan } from "../../lib/faults/parse_plan.ts";
-import { readText } from "../../lib/platform/read_input.ts";
+import { MIB, readText } from "../../lib/platform/read_input.ts";
 import {
   durationBoundsMs,
   FLAGS,
@@ -33,6 +33,9 @@ type RuleSettings = MessageFaultSettings & Pick<SettingValues, "crash" | "crashA
  * overtake it, but it does not follow the interval, which must not change the network.
  */
 const REORDER_DELAY_MS = 200;
+
+/** Room for the most rules that a plan may have, with indentation and long lists of robots. */
+const PLAN_BYTES_MAX = 16 * MIB;
 
 /** Checks whether a setting concerns faults. */
 export function isFaultSetting(name: string): boolean {
@@ -113,7 +116,7 @@ export function addPlans(
  */
 export function readPlan(path: string, parse: PlanParser = parsePlan): FaultPlan {
   const isPlan = path.startsWith("{");
-  const text = isPlan ? path : readText(path, "fault plan");
+  const text = isPlan ? path : readText(path, "fault plan", PLAN_BYTES_MAX);
   let content: unknown;
   try {
     content = JSON.parse(replaceControls(text));

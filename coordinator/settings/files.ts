@@ -4,27 +4,26 @@
  *
  * @module
  */
-import { existsSync, statSync } from "node:fs";
-import { gunzipSync } from "node:zlib";
+import { existsSync } from "node:fs";
 import { InvalidValueError } from "../../lib/errors.ts";
-import { formatThousands } from "../../lib/format.ts";
 import { parseEdgeList } from "../../lib/gossip/edge_list.ts";
 import { type Latency, parseLatencyMatrix } from "../../lib/gossip/network.ts";
 import type { ParameterValues } from "../../lib/gossip/parameters.ts";
 import { TOPOLOGY_NAMES } from "../../lib/gossip/topology.ts";
-import { decodeText, GZIP_FIRST_BYTE, readInput, readText } from "../../lib/platform/read_input.ts";
+import { MIB, readInput, readText } from "../../lib/platform/read_input.ts";
 import { PROTOCOL_NAMES } from "../../robots/protocols/choice.ts";
 import { importedName, loadProtocol, type ProtocolSource } from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
+import { SECRET_BYTES_MAX } from "../../robots/secret/split.ts";
 import type { SettingValues } from "../../robots/settings.ts";
 import { defaultChunkBytes } from "../lifecycle/shares.ts";
 import { DEFAULT_SECRET, type RunOptions } from "../options.ts";
 
 /** Room for about ten million edges. Parsing them takes several times as much memory. */
-const EDGE_LIST_BYTES_MAX = 128 * 1024 * 1024;
+const EDGE_LIST_BYTES_MAX = 128 * MIB;
 
 /** Ample for the largest matrix with padding and comments. */
-const MATRIX_BYTES_MAX = 1024 * 1024;
+const MATRIX_BYTES_MAX = MIB;
 
 /** Loads a protocol. A built-in name wins over a file of the same name. */
 export function readProtocol(
@@ -52,7 +51,10 @@ export function inputFiles(
 /** Reads the secret, and chooses the size of its chunks unless it is split into words. */
 export function readSecret(given: SettingValues): Pick<RunOptions, "secret" | "chunkBytes"> {
   const { secret: text = DEFAULT_SECRET, secretFile, chunkBytes } = given;
-  const secret = secretFile === undefined ? Buffer.from(text) : readInput(secretFile, "secret");
+  const secret =
+    secretFile === undefined
+      ? Buffer.from(text)
+      : readInput(secretFile, "secret", SECRET_BYTES_MAX);
   return { secret, chunkBytes: chunkBytes ?? defaultChunkBytes(secret) };
 }
 
@@ -64,22 +66,13 @@ export function readLatencyMatrix(path: string): Latency {
         : "no such file, and not a value such as 50ms or a range such as 20ms..80ms",
     );
   }
-  if (statSync(path).size > MATRIX_BYTES_MAX)
-    throw new InvalidValueError(`it is larger than ${formatThousands(MATRIX_BYTES_MAX)} bytes`);
-  return parseLatencyMatrix(readText(path, "latency matrix"), path);
+  return parseLatencyMatrix(readText(path, "latency matrix", MATRIX_BYTES_MAX), path);
 }
 
 /** Reads an edge list, which may be compressed, as SNAP's downloads are. */
 export function readEdgeList(path: string): ReturnType<typeof parseEdgeList> {
-  let bytes = readInput(existing(path, TOPOLOGY_NAMES), "edge list");
-  try {
-    if (bytes[0] === GZIP_FIRST_BYTE)
-      bytes = gunzipSync(bytes, { maxOutputLength: EDGE_LIST_BYTES_MAX });
-  } catch (error) {
-    throw new InvalidValueError(`decompression failed: ${(error as Error).message}`);
-  }
-  if (bytes.length <= EDGE_LIST_BYTES_MAX) return parseEdgeList(decodeText(bytes));
-  throw new InvalidValueError(`it is larger than ${formatThousands(EDGE_LIST_BYTES_MAX)} bytes`);
+  const file = existing(path, TOPOLOGY_NAMES);
+  return parseEdgeList(readText(file, "edge list", EDGE_LIST_BYTES_MAX, { mayBeGzip: true }));
 }
 
 /** Returns a name that is not built in. @throws InvalidValueError unless it is a file. */

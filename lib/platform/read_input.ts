@@ -1,53 +1,76 @@
 /**
- * Reads input files passed on the command line.
+ * Reads the files that users bring, within a limit, and is the one place where they become text.
  *
  * @module
  */
-import { constants, createReadStream, openSync, readFileSync, statSync } from "node:fs";
+import { closeSync, constants, createReadStream, openSync, readSync, statSync } from "node:fs";
 import { Socket } from "node:net";
 import { addAbortSignal, pipeline, type Readable } from "node:stream";
-import { createGunzip } from "node:zlib";
+import { createGunzip, gunzipSync } from "node:zlib";
 import { UserError } from "../../lib/platform/user_error.ts";
+
+/** The unit in which limits are stated. */
+export const MIB: number = 2 ** 20;
+
+/** Room for a bundle of every public certificate authority (220 KB), and for thousands of keys. */
+export const CREDENTIAL_BYTES_MAX: number = MIB;
+
+/** The capacity of a pipe on Linux, and so the most that one read returns. */
+const CHUNK_BYTES = 64 * 1024;
+
+/** The first byte of a gzip file, which is a control character and so never starts a text. */
+const GZIP_FIRST_BYTE = 0x1f;
+
+const NOT_UTF8 = "it is not UTF-8 text; save it as UTF-8";
 
 const REASONS: Record<string, string> = {
   ENOENT: "no such file",
+  ENOTDIR: "no such file",
   EACCES: "permission denied",
   EISDIR: "is a directory",
-  ERR_FS_FILE_TOO_LARGE: "the file is too large",
-  ERR_STRING_TOO_LONG: "the file is too large",
-  ERR_ENCODING_INVALID_ENCODED_DATA: "it is not UTF-8 or UTF-16 text",
+  ERR_ENCODING_INVALID_ENCODED_DATA: NOT_UTF8,
   Z_BUF_ERROR: "the gzip data is truncated",
   Z_DATA_ERROR: "the gzip data is damaged",
 };
 
 /**
- * Reads a file.
+ * Reads a file, a pipe or a device.
  *
  * @param description Label for the file in error messages, such as `key file`.
- * @throws UserError (exit code 2) if the file cannot be read.
+ * @param bytesMax A larger file is refused unread, and a pipe as soon as it has delivered more.
+ * @throws UserError (exit code 2) if the file cannot be read or is too large.
  */
-export function readInput(path: string, description: string): Buffer {
+export function readInput(path: string, description: string, bytesMax: number): Buffer {
   try {
-    return readFileSync(path);
+    return readBounded(path, bytesMax);
   } catch (error) {
     throw readError(path, description, error);
   }
 }
 
-/** Like {@linkcode readInput}, but applies {@linkcode decodeText}, which fails if the file is huge. */
-export function readText(path: string, description: string): string {
+/**
+ * Like {@linkcode readInput}, but decodes UTF-8 and drops its byte order mark. With `mayBeGzip`, a
+ * compressed file is accepted, and `bytesMax` also limits its content.
+ *
+ * @throws UserError (exit code 2) also if the file is not UTF-8 text.
+ */
+export function readText(
+  path: string,
+  description: string,
+  bytesMax: number,
+  { mayBeGzip = false }: { readonly mayBeGzip?: boolean } = {},
+): string {
   try {
-    return decodeText(readFileSync(path));
+    let bytes = readBounded(path, bytesMax);
+    if (mayBeGzip && bytes[0] === GZIP_FIRST_BYTE)
+      bytes = gunzipSync(bytes, { maxOutputLength: bytesMax });
+    // Zeros are valid UTF-8, so UTF-16 without a byte order mark would pass as other names or keys.
+    if (bytes.includes(0)) throw new Error(NOT_UTF8);
+    return utf8Decoder().decode(bytes);
   } catch (error) {
-    throw readError(path, description, error);
+    const isInflated = (error as NodeJS.ErrnoException).code === "ERR_BUFFER_TOO_LARGE";
+    throw readError(path, description, isInflated ? tooLarge(bytesMax) : error);
   }
-}
-
-/** Decodes UTF-8 or UTF-16, which Windows PowerShell writes, and removes a byte order mark. */
-export function decodeText(bytes: Buffer): string {
-  const encoding = encodingOf(bytes);
-  if (encoding === "utf-8") return bytes.toString().replace(/^\uFEFF/, "");
-  return new TextDecoder(encoding).decode(bytes);
 }
 
 /**
@@ -62,34 +85,38 @@ export async function* streamInput(
   signal: AbortSignal,
 ): AsyncGenerator<string> {
   try {
-    yield* decodeChunks(decompress(addAbortSignal(signal, openInput(path))));
+    const decoder = utf8Decoder();
+    for await (const bytes of decompress(addAbortSignal(signal, openInput(path))))
+      yield decoder.decode(bytes, { stream: true });
+    yield decoder.decode();
   } catch (error) {
     throw readError(path, description, error);
   }
 }
 
-/** Number of bytes at the start of a text that determine its encoding. */
-const SIGNATURE_BYTES = 4;
-
-/** Recognizes UTF-16 by its byte order mark, or by the zero bytes of two ASCII characters. */
-function encodingOf(bytes: Buffer): string {
-  const signature = bytes.toString("hex", 0, SIGNATURE_BYTES);
-  if (/^(fffe|..00..00)/.test(signature)) return "utf-16le";
-  return /^(feff|00..00..)/.test(signature) ? "utf-16be" : "utf-8";
+function utf8Decoder(): InstanceType<typeof TextDecoder> {
+  return new TextDecoder("utf-8", { fatal: true });
 }
 
-async function* decodeChunks(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
-  let decoder: InstanceType<typeof TextDecoder> | undefined;
-  // A pipe may deliver the signature in pieces.
-  let head = Buffer.alloc(0);
-  for await (const bytes of chunks) {
-    if (decoder !== undefined) yield decoder.decode(bytes, { stream: true });
-    else if ((head = Buffer.concat([head, bytes])).length >= SIGNATURE_BYTES) {
-      decoder = new TextDecoder(encodingOf(head), { fatal: true });
-      yield decoder.decode(head, { stream: true });
+function readBounded(path: string, bytesMax: number): Buffer {
+  if (statSync(path).size > bytesMax) throw tooLarge(bytesMax);
+  const file = openSync(path, "r");
+  try {
+    const buffer = Buffer.alloc(CHUNK_BYTES);
+    const chunks: Buffer[] = [];
+    for (let total = 0; total <= bytesMax; total += chunks.at(-1)!.length) {
+      const count = readSync(file, buffer);
+      if (count === 0) return Buffer.concat(chunks);
+      chunks.push(Buffer.copyBytesFrom(buffer, 0, count));
     }
+    throw tooLarge(bytesMax);
+  } finally {
+    closeSync(file);
   }
-  yield decoder?.decode() ?? decodeText(head);
+}
+
+function tooLarge(bytesMax: number): Error {
+  return new Error(`it is larger than ${bytesMax / MIB} MiB`);
 }
 
 function openInput(path: string): Readable {
@@ -99,9 +126,6 @@ function openInput(path: string): Readable {
   const fd = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   return new Socket({ fd, writable: false });
 }
-
-/** The first byte of a gzip file, which is a control character and so never starts a text. */
-export const GZIP_FIRST_BYTE = 0x1f;
 
 async function* decompress(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const chunks = source[Symbol.asyncIterator]();

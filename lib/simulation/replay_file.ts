@@ -17,6 +17,9 @@ import { VERSION } from "../platform/version.ts";
 /** File format version. All other versions are rejected. */
 const FILE_VERSION = 2;
 
+/** Above the largest replay that hearsay writes, which holds an edge list. */
+export const REPLAY_BYTES_MAX: number = 256 * 2 ** 20;
+
 /** Values quoted in error messages are truncated to this length. */
 const QUOTE_CHARS_MAX = 60;
 

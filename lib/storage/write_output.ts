@@ -20,7 +20,6 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { decodeText } from "../platform/read_input.ts";
 import { UserError, type UserExitCode } from "../platform/user_error.ts";
 
 /** Enough for the header of any output. */
@@ -151,7 +150,9 @@ function checkKind(path: string, kind: OutputKind): void {
   const start = Buffer.alloc(START_BYTES);
   const file = openSync(path, "r");
   try {
-    if (kind.matches(decodeText(start.subarray(0, readSync(file, start))), path)) return;
+    // Unlike an input, this may be binary or cut. A spreadsheet may have added a byte order mark.
+    const text = start.toString("utf8", 0, readSync(file, start)).replace(/^\uFEFF/, "");
+    if (kind.matches(text, path)) return;
   } finally {
     closeSync(file);
   }

@@ -6,10 +6,10 @@
  * @module
  */
 import { hash } from "node:crypto";
-import { existsSync, readFileSync, realpathSync } from "node:fs";
+import { existsSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, posix, relative } from "node:path";
 import { stripTypes } from "../../lib/platform/import_default.ts";
-import { decodeText } from "../../lib/platform/read_input.ts";
+import { MIB, readText } from "../../lib/platform/read_input.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { importedName, loadJson, type ImportedSource, type ProtocolSource } from "./compile.ts";
 import {
@@ -22,13 +22,6 @@ import {
 /** Every process parses the JSON as it starts, which takes about a second and 300 MB at this size. */
 const TOTAL_MIB_MAX = 32;
 
-const READ_PROBLEMS: Record<string, string> = {
-  ENOENT: "no such file",
-  ENOTDIR: "no such file",
-  EACCES: "permission denied",
-  EISDIR: "is a directory",
-};
-
 /**
  * Reads a protocol that is written in TypeScript or JavaScript, without running it.
  *
@@ -39,6 +32,7 @@ export function readProtocolFile(path: string): ProtocolSource {
   try {
     return new ProtocolReader(path).read();
   } catch (error) {
+    if (error instanceof UserError) throw error;
     throw new UserError(
       `cannot load the protocol ${path}: ${describeLoadError(error, path).text}`,
       2,
@@ -68,11 +62,11 @@ class ProtocolReader {
   }
 
   #readText(file: string): string {
-    const bytes = accessFile(() => readFileSync(file));
-    if ((this.#totalBytes += bytes.length) > TOTAL_MIB_MAX * 2 ** 20)
+    const written = readText(file, "protocol file", TOTAL_MIB_MAX * MIB);
+    if ((this.#totalBytes += Buffer.byteLength(written)) > TOTAL_MIB_MAX * MIB)
       throw new Error(`a protocol's files may have at most ${TOTAL_MIB_MAX} MiB together`);
     // Git may check out the same file with other line endings on a Windows host.
-    const text = decodeText(bytes).replaceAll("\r\n", "\n");
+    const text = written.replaceAll("\r\n", "\n");
     this.#hashes.push(hash("sha256", text));
     return text;
   }
@@ -97,12 +91,13 @@ class ProtocolReader {
   #import(target: string, path: string): ResolvedImport {
     if (!/\.(m?[jt]s|json)$/.test(target))
       throw new Error("the path must end in .ts, .mts, .js, .mjs or .json");
-    const isInCompose = process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined;
-    if (isInCompose && !existsSync(target))
+    if (statSync(target, { throwIfNoEntry: false }) === undefined)
       throw new Error(
-        "the container has no such file; set HEARSAY_PROTOCOL_DIR to a directory with all files",
+        process.env["HEARSAY_COMPOSE_PROJECT"] === undefined
+          ? "no such file"
+          : "the container has no such file; set HEARSAY_PROTOCOL_DIR to a directory with all files",
       );
-    const file = accessFile(() => realpathSync.native(target));
+    const file = realpathSync.native(target);
     if (!this.#loaded.has(file)) this.#loaded.set(file, this.#load(file, path));
     const loaded = this.#loaded.get(file);
     if (loaded !== undefined) return loaded;
@@ -127,15 +122,6 @@ class ProtocolReader {
     } catch (error) {
       throw new ProtocolLoadError(describeLoadError(error, name).text);
     }
-  }
-}
-
-function accessFile<T>(operation: () => T): T {
-  try {
-    return operation();
-  } catch (error) {
-    const { code = "", message } = error as NodeJS.ErrnoException;
-    throw new Error(READ_PROBLEMS[code] ?? message, { cause: error });
   }
 }
 

@@ -171,12 +171,9 @@ describe("resuming an experiment", () => {
   });
 });
 
-describe.for<[string, (text: string) => Buffer]>([
-  ["UTF-8 with a byte order mark", (text) => Buffer.from(`\uFEFF${text}`)],
-  ["UTF-16LE", (text) => Buffer.from(`\uFEFF${text}`, "utf16le")],
-  ["UTF-16BE", (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16()],
-  ["UTF-16 without a byte order mark", (text) => Buffer.from(text, "utf16le")],
-])("text in %s", ([, encode]) => {
+describe("text with a byte order mark", () => {
+  const encode = (text: string): Buffer => Buffer.from(`\uFEFF${text}`);
+
   test("is read from every kind of input file, but a secret stays bytes", async () => {
     const cwd = directoryWith({
       "plan.json": encode('{"rules":[{"kind":"loss","rate":0.3}]}\r\n'),

@@ -381,7 +381,7 @@ describe("rediss://", () => {
   it("throws an error that identifies a missing TLS file", () => {
     const env = { HEARSAY_REDIS_CA: "/nonexistent/ca.pem" };
     expect(() => connect("rediss://127.0.0.1:1", { env })).toThrow(
-      new UserError("cannot read the HEARSAY_REDIS_CA file /nonexistent/ca.pem: ENOENT", 2),
+      new UserError("cannot read the HEARSAY_REDIS_CA file /nonexistent/ca.pem: no such file", 2),
     );
     const half = { HEARSAY_REDIS_CERT: import.meta.filename };
     expect(() => connect("rediss://127.0.0.1:1", { env: half })).toThrow("HEARSAY_REDIS_KEY");

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { inspect } from "node:util";
 import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
@@ -33,7 +32,7 @@ import {
 import { withRuntime } from "./runtime/mod.ts";
 import { PROGRAM_SHRINKER } from "./shrinker.ts";
 import type { SimulationTest } from "./simulation.ts";
-import { decodeText } from "../../lib/platform/read_input.ts";
+import { readText } from "../../lib/platform/read_input.ts";
 
 /** Options of {@linkcode simulate}. */
 export interface SimulationOptions {
@@ -256,11 +255,14 @@ async function reportFailure(
 }
 
 async function readRecording(path: string): Promise<ScenarioReplay<ProgramScenario>> {
-  const { parseReplay, PROGRAM_REPLAY } = await loadReplayFormat();
-  const parsed = await readFile(path).then(
-    (bytes) => parseReplay(decodeText(bytes), PROGRAM_REPLAY),
-    (error: Error) => ({ ok: false, problem: error.message }) as const,
-  );
+  const { parseReplay, PROGRAM_REPLAY, REPLAY_BYTES_MAX } = await loadReplayFormat();
+  let text: string;
+  try {
+    text = readText(path, "replay file", REPLAY_BYTES_MAX);
+  } catch (error) {
+    throw new InvalidValueError((error as Error).message);
+  }
+  const parsed = parseReplay(text, PROGRAM_REPLAY);
   if (parsed.ok) return parsed.replay;
   throw new InvalidValueError(`cannot use the replay file ${path}: ${parsed.problem}`);
 }

@@ -31,5 +31,7 @@ it("reloads the file on change and keeps the previous list if the new one is inv
 
 it("throws if the word list file does not exist", () => {
   const path = join(tempDirectory(), "none");
-  expect(() => new WordList(path, () => {})).toThrow(`cannot load word list ${path}: ENOENT`);
+  expect(() => new WordList(path, () => {})).toThrow(
+    `cannot read the word list ${path}: no such file`,
+  );
 });

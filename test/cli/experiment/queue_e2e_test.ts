@@ -492,7 +492,7 @@ test.each([
   ["experiment --queue --redis redis://127.0.0.1:1", 1, "connection refused"],
   ["worker --protocol rumor", 2, "Expected only files"],
   ["worker --protocol push.mjs:fanout=2", 2, "Expected only files"],
-  ["worker --protocol push.mjs,absent.ts", 2, "cannot load the protocol absent.ts"],
+  ["worker --protocol push.mjs,absent.ts", 2, "cannot read the protocol file absent.ts"],
   ["worker --redis http://x", 2, "Redis URL"],
 ])("refuses %s", async (line, code, message) => {
   const result = await hearsayInProcess(line.split(" "), { cwd: directoryWith() });

@@ -506,7 +506,7 @@ describe("usage", () => {
     [["--replay", "case.json", "--compat"], /cannot use --compat with --replay/],
     [["--expect", "p50!400", "--bin", "x"], /each entry must be a metric/],
     [["--nodes", "a,c7", "--bin", "x"], /must be unique.*got "c7"/],
-    [["--nodes-file", "nothing.txt", "--bin", "x"], /--nodes-file nothing\.txt: ENOENT/],
+    [["--nodes-file", "nothing.txt", "--bin", "x"], /node list nothing\.txt: no such file/],
     [["--rate", "many", "--bin", "x"], /Expected a number from 0/],
     [["--replay", "nothing.json"], /cannot read the replay file nothing\.json: no such/],
     [["--faults", "nothing.json", "--bin", "x"], /cannot read the fault plan nothing\.json: /],

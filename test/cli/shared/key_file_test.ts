@@ -34,14 +34,12 @@ it.each([
   });
 });
 
-it("reads UTF-16, which Windows PowerShell writes", () => {
-  expect(readKeys(fileWith(Buffer.from(`\uFEFF${KEY}\r\n`, "utf16le")))).toEqual([KEY]);
-});
-
 it.each([
   ["a PEM file", `# the cluster key\n${PEM}`, "line 2 belongs to a PEM"],
   ["an SSH public key", "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5 ann", "or SSH key"],
-  ["a binary file", Buffer.alloc(32, 0xfe), "not printable UTF-8"],
+  ["a binary file", Buffer.alloc(32, 0xfe), "UTF-8 text"],
+  ["UTF-16", Buffer.from(`\uFEFF${KEY}\r\n`, "utf16le"), "UTF-8 text"],
+  ["UTF-16 without a byte order mark", Buffer.from(KEY, "utf16le"), "UTF-8 text"],
   ["a comment after a zero-width space", "\u200B# the cluster key", "not printable UTF-8"],
   ["a JavaScript comment", "// the cluster key", "looks like a comment"],
   ["an INI comment", "; the cluster key", "looks like a comment"],

@@ -169,7 +169,7 @@ describe("a broken promise of convergence", () => {
     rmSync("mine.js");
     expect(await run("--replay runs/sim-1.json")).toMatchObject({
       code: 2,
-      stderr: "cannot load the protocol mine.js: no such file\n",
+      stderr: "cannot read the protocol file mine.js: no such file\n",
     });
   });
 
