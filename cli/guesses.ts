@@ -27,7 +27,6 @@ import {
 } from "../robots/protocols/compile.ts";
 import { readProtocolFile } from "../robots/protocols/read_file.ts";
 import { listSettings, type NamedSetting, SETTINGS, settingOf } from "../robots/settings.ts";
-import { shellCommand } from "../ui/terminal/printable.ts";
 import { splitList } from "./experiment/lists.ts";
 
 /** The command that each first word stands for. */
@@ -341,7 +340,7 @@ async function propose(line: Line): Promise<string[]> {
   const withoutHelp = args.filter((word) => !HELP_FLAGS.includes(word));
   const parser = line.command.action(() => {});
   if (attempt(() => parser.parse(withoutHelp, { from: "user" })) === undefined) return [];
-  return [`try: ${shellCommand(`${ownCommand()} ${parser.name()}`, args)}`];
+  return [`try: ${ownCommand(parser.name(), args)}`];
 }
 
 function hasTestFile({ command, operands }: Line): boolean {

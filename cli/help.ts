@@ -6,6 +6,7 @@
 import { type Argument, Command, type Help, type HelpConfiguration, type Option } from "commander";
 import { UserError } from "../lib/platform/user_error.ts";
 import { COLUMNS_DEFAULT, definitionLines, wrapText } from "../ui/terminal/wrap.ts";
+import { ownCommand } from "../lib/platform/own_command.ts";
 
 /** A longer option gets its own line, so that it does not narrow every description. */
 const TERM_COLUMNS_MAX = 28;
@@ -19,7 +20,7 @@ const COMMON_OPTIONS = "Common options:";
 export class CommandWithShortHelp extends Command {
   /** Adds the text that follows the options. `-h` shows only its first paragraph. */
   addExamples(text: string): this {
-    const hint = `For all options and more examples: hearsay ${this.name()} --help`;
+    const hint = `For all options and more examples: ${ownCommand(this.name(), "--help")}`;
     const shortText = `${text.split("\n\n")[0]}\n\n${hint}`;
     return this.addHelpText("after", () => (this.#wantsShortHelp() ? shortText : text));
   }

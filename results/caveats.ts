@@ -16,14 +16,13 @@ import {
   hasWords,
   isAntiEntropy,
   lastObservedRound,
-  roundsOption,
   underlyingBuiltIn,
 } from "../robots/protocols/choice.ts";
 import type { RunFacts } from "./facts.ts";
 import { describeOverlap } from "./overlap.ts";
 import { describeLoss } from "./run_result.ts";
 import { describeRule } from "../lib/faults/describe.ts";
-import type { Spelling } from "../robots/settings.ts";
+import { roundsOption, type Spelling } from "../robots/settings.ts";
 
 type Finding = readonly [fact: string, advice?: string | false | undefined];
 type Absent = false | null | undefined | "" | 0;

@@ -5,7 +5,9 @@
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
-import { shellQuote, printableJson } from "../ui/terminal/printable.ts";
+import { printableJson } from "../ui/terminal/printable.ts";
+import { shellCommand } from "../lib/platform/shell_command.ts";
+import { ownProgram } from "../lib/platform/own_command.ts";
 import type { RunVerdict } from "../lib/gossip/result.ts";
 import type { RealRunFacts } from "./facts.ts";
 import { rowsOf, type SummaryRow, summaryRows } from "./rows.ts";
@@ -28,7 +30,6 @@ import { observationLines } from "./observation_lines.ts";
 import { describeNetwork } from "../lib/gossip/network.ts";
 import { formatTopology } from "../lib/gossip/topology.ts";
 import { PACKAGE_ROOT } from "../lib/platform/paths.ts";
-import { ownCommand } from "../lib/platform/own_command.ts";
 import { DEFAULT_PROTOCOL, formatProtocol } from "../robots/protocols/choice.ts";
 
 const LABEL_COLUMNS = 12;
@@ -158,12 +159,15 @@ export function closingLines(outcome: RunOutcome, env: NodeJS.ProcessEnv): Termi
   if (project === undefined) {
     // The Docker image has neither the documentation nor the playground.
     if (verdict.status !== "passed" || !existsSync(join(PACKAGE_ROOT, "docs"))) return [report];
-    return [report, field("next", `see how gossip works: ${ownCommand(env)} playground`)];
+    return [
+      report,
+      field("next", `see how gossip works: ${shellCommand(ownProgram(env), "playground")}`),
+    ];
   }
-  const compose = `docker compose${project === "hearsay" ? "" : ` -p ${project}`}`;
+  const compose = shellCommand("docker", "compose", project !== "hearsay" && ["-p", project]);
   // The live service runs the robots itself, so there may be no container to copy from.
   const create = hasRemoteRobots ? "" : `${compose} create --no-recreate robot && `;
-  const copy = `${compose} cp robot:${shellQuote(directory)} .`;
+  const copy = `${compose} ${shellCommand("cp", `robot:${directory}`, ".")}`;
   return [report, field("next", `copy the results: ${create}${copy}`)];
 }
 

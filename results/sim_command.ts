@@ -26,7 +26,7 @@ import {
   type SettingValues,
   protocolSettings,
 } from "../robots/settings.ts";
-import { jsonArgument, shellCommand } from "../ui/terminal/printable.ts";
+import { jsonArgument } from "../ui/terminal/printable.ts";
 import { VIRTUAL_MS_MAX } from "../lib/simulation/scenario.ts";
 import { latencyArgument } from "../lib/gossip/network.ts";
 
@@ -78,10 +78,7 @@ export function simCommandOf(
     isTooLong && "The limit on rounds is lower, because virtual time ends after about an hour.",
     quietMs > DURATION_MS_MAX && "The quiet period is too long to simulate.",
   ];
-  return {
-    command: shellCommand(`${ownCommand()} sim`, args),
-    caption: sentences.filter(Boolean).join(" "),
-  };
+  return { command: ownCommand("sim", args), caption: sentences.filter(Boolean).join(" ") };
 }
 
 /** Writes the leading rules as flags such as `--loss` if possible, and the others as JSON. */

@@ -17,6 +17,7 @@ import {
   formatProtocol,
   isAntiEntropy,
   type ProtocolChoice,
+  withParameters,
 } from "./protocols/choice.ts";
 import { ROBOTS_PER_PROCESS_MAX } from "../lib/robot_list.ts";
 import { CHUNK_BYTES_MAX, WORDS_MAX } from "./secret/split.ts";
@@ -27,6 +28,7 @@ import {
   latencyArgument,
   SYNCHRONOUS_LATENCY,
 } from "../lib/gossip/network.ts";
+import { shellCommand } from "../lib/platform/shell_command.ts";
 
 /** Maximum number of robots. Memory usually runs out first. */
 export const ROBOTS_MAX = 10_000_000;
@@ -595,6 +597,11 @@ export function settingArguments(values: SettingValues): string[] {
 /** Returns the settings that select a protocol. The default needs only its two shorthands. */
 export function protocolSettings(protocol: ProtocolChoice): SettingValues {
   return isAntiEntropy(protocol) ? protocol.parameters : { protocol: formatProtocol(protocol) };
+}
+
+/** Returns the option that runs an observed protocol with another length, for a hint. */
+export function roundsOption(choice: ProtocolChoice, rounds: number, name = "--protocol"): string {
+  return shellCommand(name, formatProtocol(withParameters(choice, { rounds })));
 }
 
 function isBetween(value: unknown, min: number, max: number): boolean {

@@ -7,7 +7,6 @@ import { Command, InvalidArgumentError } from "commander";
 import { HISTORY_MODELS } from "../../workbench/maelstrom/history/options.ts";
 import { type Json, parseJson } from "../../lib/json.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
-import { shellQuote } from "../../ui/terminal/printable.ts";
 import { jsonOption } from "../shared/shared_options.ts";
 import { DAY_MS } from "../../lib/format.ts";
 import { durationOption, integerInRange } from "../shared/values.ts";
@@ -74,8 +73,7 @@ Exit codes: 0 all valid; 1 any invalid; 2 unusable input; 3 inconclusive.`,
     )
     .action(async (files: string[], flags: CheckFlags, { parent }: Command) => {
       const { checkFiles } = await import("./run.ts");
-      const command = [ownCommand(), ...(parent?.args ?? []).map(shellQuote)].join(" ");
-      process.exitCode = await checkFiles(files, flags, command);
+      process.exitCode = await checkFiles(files, flags, ownCommand(parent?.args));
     });
 }
 

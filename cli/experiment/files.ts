@@ -18,9 +18,7 @@ import { isObserved } from "../../lab/experiment/combination.ts";
 import { TABLE_OUTPUT } from "../../lab/experiment/csv.ts";
 import { JOURNAL_OUTPUT, readHeader, type RowJournal } from "../../lab/experiment/journal.ts";
 import type { RunBatch } from "../../lab/experiment/rows.ts";
-
-/** Option values as the user would type them, by flag. A switch has the value `true`. */
-export type OptionTexts = Readonly<Record<string, string | readonly string[] | true | undefined>>;
+import type { ShellOptions } from "../../lib/platform/shell_command.ts";
 
 export interface OutputFiles {
   readonly csv: string;
@@ -38,7 +36,7 @@ export interface OutputFiles {
  */
 export function prepareFiles(
   { combinations }: ExperimentPlan,
-  options: OptionTexts,
+  options: ShellOptions,
   { out, dir, again }: { readonly out?: string; readonly dir: string; readonly again?: boolean },
 ): OutputFiles {
   const id = hash("sha256", JSON.stringify({ ...options, "--measure": undefined })).slice(0, 8);

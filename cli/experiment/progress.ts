@@ -186,7 +186,7 @@ class QueueNotices {
       this.#noWorkerAtMs = performance.now() + NO_WORKER_NOTICE_MS;
     } else if (performance.now() >= this.#noWorkerAtMs) {
       this.#noWorkerAtMs = Infinity;
-      yield `there is no worker; start one on any machine with '${ownCommand()} worker' and the same --redis`;
+      yield `there is no worker; start one on any machine with '${ownCommand("worker")}' and the same --redis`;
     }
   }
 }

@@ -4,10 +4,9 @@
  * @module
  */
 import { ownCommand } from "../../lib/platform/own_command.ts";
-import { shellQuote } from "../../ui/terminal/printable.ts";
 import { formatExpectation, formatMeasured } from "../../workbench/maelstrom/expectation.ts";
 import { commandOf } from "../../workbench/maelstrom/page/plan_flags.ts";
-import { programFlag, type TargetFlags } from "../maelstrom/target.ts";
+import type { TargetFlags } from "../maelstrom/target.ts";
 import { totalEvidence } from "../../workbench/maelstrom/report/coverage.ts";
 import {
   evidenceLines,
@@ -84,19 +83,21 @@ export function rerunCommand(
   seeds = 1,
 ): string {
   const { delivery, nemesis, nemesisIntervalMs, loss, duplicate, args = [] } = flags;
-  const parts = [ownCommand(), "glomers --only", id, "--seed", shellQuote(seed)];
-  if (hasSolution(flags)) parts.push(programFlag(flags));
-  if (flags.virtual === true) parts.push("--virtual");
-  if (flags.compat === true) parts.push("--compat");
-  if (delivery === "exact") parts.push("--delivery", delivery);
-  if (nemesis.length > 0) parts.push("--nemesis", nemesis.join(","));
-  if (nemesisIntervalMs !== undefined)
-    parts.push("--nemesis-interval", durationArgument(nemesisIntervalMs));
-  if (loss > 0) parts.push("--loss", String(loss));
-  if (duplicate > 0) parts.push("--duplicate", String(duplicate));
-  if (seeds > 1) parts.push("--seeds", String(seeds));
-  if (args.length > 0) parts.push("--", ...args.map(shellQuote));
-  return parts.join(" ");
+  const options = {
+    "--only": id,
+    "--seed": seed,
+    "--bin": flags.bin,
+    "--module": flags.module,
+    "--virtual": flags.virtual,
+    "--compat": flags.compat,
+    "--delivery": delivery === "exact" && delivery,
+    "--nemesis": nemesis.join(",") || undefined,
+    "--nemesis-interval": nemesisIntervalMs && durationArgument(nemesisIntervalMs),
+    "--loss": loss > 0 && loss,
+    "--duplicate": duplicate > 0 && duplicate,
+    "--seeds": seeds > 1 && seeds,
+  };
+  return ownCommand("glomers", options, args.length > 0 && ["--", args]);
 }
 
 /** Returns the command that runs the unfinished challenges, or `undefined` if all have finished. */
@@ -211,7 +212,7 @@ function targetTable(results: readonly ChallengeResult[], stream: Output & Termi
 
 /** Returns the `hearsay test` command that runs a user's solution in the same way. */
 function testCommandOf(row: Challenge, seed: string, flags: SeededFlags): string {
-  return commandOf(planForChallenge(row, seed, flags), programFlag(flags));
+  return commandOf(planForChallenge(row, seed, flags), flags);
 }
 
 function formatOptional(value: number | undefined, format: (value: number) => string): string {

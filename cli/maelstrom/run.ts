@@ -29,7 +29,7 @@ import type { SmallestCase } from "../../workbench/maelstrom/page/sections.ts";
 import type { SmallestFailure } from "../../workbench/maelstrom/report/failure_lines.ts";
 import { clip } from "../../workbench/maelstrom/format.ts";
 import { Interruption } from "../shared/signals.ts";
-import { printable, shellQuote } from "../../ui/terminal/printable.ts";
+import { printable } from "../../ui/terminal/printable.ts";
 import { netLogs } from "./net_log.ts";
 import {
   saveCase,
@@ -43,7 +43,7 @@ import {
 import { requireRealTimeFaults } from "../../workbench/maelstrom/run/real_time.ts";
 import { planOf, readTestReplay, type TestFlags, withFaultFile } from "./request.ts";
 import { reportSweep, type SweepRow, sweepRow } from "./sweep.ts";
-import { programFlag, type Target, resolveTarget } from "./target.ts";
+import { type Target, resolveTarget } from "./target.ts";
 import { randomSeed, seedRangeOf } from "../shared/seed_flags.ts";
 import { countSeeds } from "../../lib/simulation/seeds.ts";
 import { columnsOf, printText, printNotice } from "../../ui/terminal/wrap.ts";
@@ -179,7 +179,7 @@ class TestCommand {
   ): Promise<SingleRunResult> {
     const { store } = this.#flags;
     if (store === false) return runWithoutSaving(options);
-    const command = (): string => commandOf(options.plan, programFlag(this.#flags));
+    const command = (): string => commandOf(options.plan, this.#flags);
     return runAndSave(options, store, { command, ...saving });
   }
 
@@ -332,5 +332,5 @@ function formatSize({ case: { plan, script }, tested }: ShrunkCase): string {
 }
 
 function replayCommand(directory: string): string {
-  return `${ownCommand()} test --replay ${shellQuote(`${directory}/case.json`)}`;
+  return ownCommand("test", "--replay", `${directory}/case.json`);
 }

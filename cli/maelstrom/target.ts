@@ -28,7 +28,7 @@ import {
 import { fileName } from "../../workbench/maelstrom/store.ts";
 import type { NodeProgram } from "../../workbench/node/node.ts";
 import { watchForHangs } from "./hang_watch.ts";
-import { printable, shellQuote } from "../../ui/terminal/printable.ts";
+import { printable } from "../../ui/terminal/printable.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 
 export interface TargetRunOptions extends TestOptions {
@@ -64,11 +64,6 @@ export async function resolveTarget(flags: TargetFlags): Promise<Target> {
     "either --bin FILE (an executable) or --module FILE (a TypeScript module) is required",
     2,
   );
-}
-
-/** Returns the shell-quoted flag that selects the program, such as `--bin ./node`. */
-export function programFlag({ bin, module }: TargetFlags): string {
-  return module === undefined ? `--bin ${shellQuote(bin ?? "")}` : `--module ${shellQuote(module)}`;
 }
 
 async function moduleTarget(file: string): Promise<Target> {

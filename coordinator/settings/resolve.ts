@@ -24,7 +24,6 @@ import {
   PROTOCOL_INBOX_MAX,
   type ProtocolChoice,
   protocolInStream,
-  roundsOption,
   whyStreamIsNeeded,
 } from "../../robots/protocols/choice.ts";
 import { refuseInvalid, usageError } from "../../lib/platform/user_error.ts";
@@ -44,6 +43,7 @@ import {
 } from "../../robots/secret/split.ts";
 import { defaultCopies } from "../../robots/secret/distribute.ts";
 import {
+  roundsOption,
   checkSettings,
   FLAGS,
   formatSetting,
@@ -58,6 +58,7 @@ import type { RunOptions } from "../options.ts";
 import { addPlans, rulesOf } from "./faults.ts";
 import { readEdgeList, readLatencyMatrix, readProtocol, readSecret } from "./files.ts";
 import { parseLatencyRange } from "../../lib/gossip/network.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
 
 /** The settings that stand for a parameter of the protocol. */
 const SHORTHANDS = ["exchange", "fanout"] as const;
@@ -126,7 +127,7 @@ export function resolveSettings(
   const need = whyStreamIsNeeded(gossip.protocol);
   if (!stream && need)
     throw usageError(
-      `cannot use ${subject} without ${names.publishEveryMs}: ${need}; try npx hearsay ${mode === "real" ? "run" : "sim"} --protocol ${protocol} --publish-every 100ms`,
+      `cannot use ${subject} without ${names.publishEveryMs}: ${need}; try: ${ownCommand(mode === "real" ? "run" : "sim", "--protocol", protocol, "--publish-every", "100ms")}`,
     );
   const { isObserved } = gossip.protocol;
   if (isObserved) gossip.protocol = observedProtocol(input, gossip.protocol, stream);

@@ -12,14 +12,14 @@ import { InvalidValueError } from "../../lib/errors.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { formatThousands, pluralize } from "../../lib/format.ts";
 import type { OptionRule } from "../../lib/options.ts";
-import { ownCommand } from "../../lib/platform/own_command.ts";
+import { shellCommand, type ShellWords } from "../../lib/platform/shell_command.ts";
+import { ownProgram } from "../../lib/platform/own_command.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import type { Violation } from "../../lib/simulation/outcome.ts";
 import type { ShrunkScenario } from "../../lib/simulation/shrink.ts";
 import { cutShortRemark } from "../../lib/simulation/shrinking.ts";
 import { hasSpread } from "../../robots/protocols/choice.ts";
 import { settingArguments } from "../../robots/settings.ts";
-import { shellCommand } from "../../ui/terminal/printable.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
 import { type CheckedSweep, checkSeeds, saveFailure } from "../sweep/check.ts";
 import { planSimulation, type SimulationPlan } from "../sweep/plan.ts";
@@ -170,7 +170,7 @@ async function checkPlannedRuns(
   const out = toPath("out", options.out);
   checkOutputs([[out, REPLAY_OUTPUT]], inputFiles(plan.settings, plan.protocolSource));
   const repeatCommand = (seed: string): string =>
-    simCommand([...settingArguments({ ...plan.settings, seed }), ...(swarm ? ["--swarm"] : [])]);
+    simCommand(settingArguments({ ...plan.settings, seed }), { "--swarm": swarm });
   const target = robotTarget(plan, repeatCommand, { purpose: "test", spell: OPTION_NAMES });
   const result = await checkSeeds(target, { seeds, jobs, shrink, signal, abortsAtOnce: true })
     .catch((error: unknown) => {
@@ -225,7 +225,7 @@ function violationError(
     `violation: ${caveatText({ ...verdict.caveats[0]!, fact: violationText(violation) })}`,
     replay === undefined
       ? `repeat: ${repeatCommand(seed)}`
-      : `replay: ${simCommand(["--replay", replay])}`,
+      : `replay: ${simCommand("--replay", replay)}`,
   ];
   return new ProtocolCheckError("ERR_PROTOCOL_VIOLATION", lines.join("\n"), verdict, {
     seed: Number(seed),
@@ -238,9 +238,8 @@ function violationError(
   });
 }
 
-function simCommand(args: readonly string[]): string {
+function simCommand(...words: ShellWords[]): string {
   // An editor or `node --test` runs tests without a package manager, but hearsay is still a local
   // dependency, and so is not on the PATH.
-  const command = ownCommand({ npm_config_user_agent: "npm", ...process.env });
-  return shellCommand(`${command} sim`, args);
+  return shellCommand(ownProgram({ npm_config_user_agent: "npm", ...process.env }), "sim", words);
 }

@@ -32,7 +32,7 @@ import {
   type SettingValues,
   type Spelling,
 } from "../../robots/settings.ts";
-import { shellCommand } from "../../ui/terminal/printable.ts";
+import { ownCommand } from "../../lib/platform/own_command.ts";
 import { type Factor, TOTAL_NAMES } from "../charts/summary.ts";
 import { defaultTimeoutMs, hasPeerBlocks, hideSecret, planSimulation } from "../sweep/plan.ts";
 import { batchKeys, questionsOf } from "./journal.ts";
@@ -314,17 +314,14 @@ function batchesOf(
       seeds,
       ...keysOf(series, settings),
       questions: questionsOf(given, series.base, [coverage, "simulated"]),
-      command: shellCommand("hearsay sim", settingArguments(settings)),
+      command: ownCommand("sim", settingArguments(settings)),
     };
     if (real === undefined) return [simulated];
     const { run, redis, realSeeds } = real;
     const hosted = hostedRobots(combination, real);
     const hidden = hideSecret(realSettings(combination), series.base);
-    const command = shellCommand("hearsay run", [
-      ...settingArguments(hidden),
-      ...(hosted === undefined ? [] : ["--hosted", String(hosted)]),
-      ...(run === undefined ? [] : ["--run", run, "--again"]),
-    ]);
+    const place = { "--hosted": hosted, "--run": run, "--again": run !== undefined };
+    const command = ownCommand("run", settingArguments(hidden), place);
     const keys = keysOf(series, hidden, [run, hosted, redis && redactRedisUrl(redis)]);
     const questions = questionsOf(given, series.base, [coverage, "real"]);
     return [

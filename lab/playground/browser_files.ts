@@ -1,8 +1,11 @@
 /**
- * Browser replacement for the modules with which the planner reads files and the machine's memory.
+ * Browser replacement for the modules with which the planner learns about this machine.
  *
  * @module
  */
+import { shellCommand, type ShellWords } from "../../lib/platform/shell_command.ts";
+
+export const ownCommand = (...words: ShellWords[]): string => shellCommand("npx", "hearsay", words);
 
 function refuse(): never {
   throw new Error("the playground cannot read from this machine");

@@ -13,6 +13,7 @@ const BROWSER_FILES = join(import.meta.dirname, "browser_files.ts");
 const NODE_SHIMS = {
   "node:zlib": join(import.meta.dirname, "browser_zlib.ts"),
   "node:os": BROWSER_FILES,
+  "../../lib/platform/own_command.ts": BROWSER_FILES,
   "./files.ts": BROWSER_FILES,
   "../../lib/platform/read_input.ts": BROWSER_FILES,
 };

@@ -16,7 +16,7 @@ import {
   type ProtocolModule,
 } from "../../robots/protocols/choice.ts";
 import { settingArguments, type SettingValues, spellingOf } from "../../robots/settings.ts";
-import { shellCommand } from "../../ui/terminal/printable.ts";
+import { ownCommand } from "./browser_files.ts";
 import { endMsMax } from "../simulator/limits.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
 import { planSimulation } from "../sweep/plan.ts";
@@ -123,8 +123,8 @@ export function planOf(settings: Settings, protocol = protocolOf(settings)): Pla
   return {
     scenario: scenarioOf(options),
     commands: {
-      simulated: shellCommand("npx hearsay sim", settingArguments(options)),
-      real: shellCommand("npx hearsay run", settingArguments(realOptions)),
+      simulated: ownCommand("sim", settingArguments(options)),
+      real: ownCommand("run", settingArguments(realOptions)),
     },
   };
 }

@@ -13,7 +13,7 @@ import { basename, join, relative } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { isExecutable } from "../../lib/platform/executable.ts";
-import { shellQuote } from "../../ui/terminal/printable.ts";
+import { shellCommand } from "../../lib/platform/shell_command.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { cliOf, type RedisBinary } from "./binary.ts";
 import { type RedisContainer, spawnContainer } from "./container.ts";
@@ -164,19 +164,19 @@ function cliScript(
   port: number,
 ): string | undefined {
   if ("engine" in program) {
-    const client = `${basename(directory)} redis-cli -p ${port}`;
+    const client = shellCommand(basename(directory), "redis-cli", "-p", port);
     if (IS_WINDOWS) return `@${basename(program.engine)} exec -it ${client} %*\r\n`;
     const flags = "flags=-i; [ -t 0 ] && [ -t 1 ] && flags=-it";
-    return `#!/bin/sh\n${flags}\nexec ${shellQuote(program.engine)} exec $flags ${client} "$@"\n`;
+    return `#!/bin/sh\n${flags}\nexec ${shellCommand(program.engine)} exec $flags ${client} "$@"\n`;
   }
   const cli = cliOf(program);
   if (cli === undefined) return undefined;
   const { libraryPath } = program;
   return [
     "#!/bin/sh",
-    `export REDISCLI_AUTH="$(cat ${shellQuote(join(directory, PASSWORD_FILE))})"`,
-    ...(libraryPath === undefined ? [] : [`export LD_LIBRARY_PATH=${shellQuote(libraryPath)}`]),
-    `exec ${shellQuote(cli)} -p ${port} "$@"\n`,
+    `export REDISCLI_AUTH="$(cat ${shellCommand(join(directory, PASSWORD_FILE))})"`,
+    ...(libraryPath === undefined ? [] : [`export LD_LIBRARY_PATH=${shellCommand(libraryPath)}`]),
+    `exec ${shellCommand(cli, "-p", port)} "$@"\n`,
   ].join("\n");
 }
 
@@ -188,9 +188,9 @@ export function cliCommandIn(directory: string): string | undefined {
   // Once a server has exited, another user can put a script at the path that its run recorded.
   const uid = lstatSync(directory, { throwIfNoEntry: false })?.uid;
   if (uid !== (process.geteuid?.() ?? uid)) return undefined;
-  if (IS_WINDOWS) return path.includes(" ") ? `cmd /c "${path}"` : path;
+  if (IS_WINDOWS) return path.includes(" ") ? shellCommand("cmd", "/c", path) : path;
   // The temporary directory may be mounted with `noexec`.
-  return `${isExecutable(path) ? "" : "sh "}${shellQuote(path)}`;
+  return shellCommand(!isExecutable(path) && "sh", path);
 }
 
 function serverArgs(port: number, directory: string, options: PrivateServerOptions): string[] {

@@ -148,7 +148,7 @@ async function runTestFile(command: Command, flags: Flags, system: string): Prom
     throw new UserError(`cannot use ${unused} with ${system}: it applies only to mesh and chat`, 2);
   const request = checkSeeds(command, flags);
   if (flags.trace === true) return traceTest(request, flags, file);
-  const target = testTarget(file, request, flags, `${SCRIPT} ${system}`);
+  const target = testTarget(file, request, flags, [...SCRIPT.split(" "), system]);
   return sweepSystem(command, flags, request, target);
 }
 
@@ -229,11 +229,10 @@ function sweepSystem<S extends Scenario>(
   target: SweepTarget<S>,
 ): Promise<number> {
   const commandWith = (overrides: Record<string, string | undefined>): string =>
-    commandLine(
-      command,
-      { seed: undefined, seeds: undefined, ...overrides },
-      `${SCRIPT} ${command.args[0]}`,
-    );
+    commandLine(command, { seed: undefined, seeds: undefined, ...overrides }, [
+      SCRIPT.split(" "),
+      command.args[0],
+    ]);
   const printReport = (report: SweepReport<S>): void => {
     target.printReport(report);
     const { tally, died, next } = report;
@@ -290,7 +289,7 @@ function printDeploymentReport(
       ...field("smallest", [
         `${describeSize(scenario)}${cutShortRemark(report.failure)}: ${violationText(violation)}`,
       ]),
-      replayLine(report.failure, `${SCRIPT} ${scenario.system}`),
+      replayLine(report.failure, [SCRIPT.split(" "), scenario.system]),
     );
   }
   printText(lines.map((line) => `${line}\n`).join(""));

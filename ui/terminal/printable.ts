@@ -13,9 +13,6 @@ const DUMP_LINE_BYTES = 16;
  */
 const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]/gu;
 
-/** Matches arguments that need no quoting. Shells expand a leading `~`, and zsh a leading `=`. */
-const SHELL_PLAIN = /^(?!=)[A-Za-z0-9_./:=@%+,-]+$/;
-
 /** Format characters that change how the text around them is drawn, and so are not hidden. */
 const SHAPING = [
   // A joiner inside an emoji, such as a family.
@@ -60,21 +57,6 @@ export function jsonArgument(value: unknown): string {
     );
     return `"${safe}"`;
   });
-}
-
-/** Quotes a shell argument if necessary. */
-export function shellQuote(text: string): string {
-  if (SHELL_PLAIN.test(text)) return text;
-  // cmd.exe has no single quotes. A browser, which also runs this module, has no `process`.
-  if (globalThis.process?.platform === "win32")
-    return `"${text.replaceAll(/\\+(?="|$)/g, "$&$&").replaceAll('"', '""')}"`;
-  // Within single quotes, fish treats a backslash before a quote or another backslash as an escape.
-  return `'${text.replaceAll(/'|\\(?=['\\]|$)/g, "'\\$&'")}'`;
-}
-
-/** Appends quoted arguments to the start of a command, such as `npx hearsay sim`. */
-export function shellCommand(invocation: string, args: readonly string[]): string {
-  return [invocation, ...args.map(shellQuote)].join(" ");
 }
 
 export type TextOrHex = { readonly text: string } | { readonly hex: string };

@@ -1,6 +1,6 @@
 /** Tests that suggested commands match the way hearsay was invoked. */
 import { expect, test } from "vitest";
-import { ownCommand } from "../../../lib/platform/own_command.ts";
+import { ownProgram } from "../../../lib/platform/own_command.ts";
 
 test.for([
   ["npx", "npx hearsay"],
@@ -9,5 +9,5 @@ test.for([
   ["test", "hearsay"],
   [undefined, "hearsay"],
 ] as const)("maps the npm lifecycle event %s to the command %s", ([script, expected]) => {
-  expect(ownCommand({ npm_lifecycle_event: script })).toBe(expected);
+  expect(ownProgram({ npm_lifecycle_event: script }).join(" ")).toBe(expected);
 });

@@ -196,7 +196,7 @@ describe("gossipsub", () => {
   test("is refused without a stream, with a command that works", async () => {
     const { code, stderr } = await hearsayInProcess(["sim", "--protocol", "gossipsub:D=4"]);
     expect(code).toBe(2);
-    const [, command] = /try npx hearsay (.*)/.exec(stderr)!;
+    const [, command] = /try: hearsay (.*)/.exec(stderr)!;
     expect(await hearsayInProcess(command!.split(" "))).toMatchObject({ code: 0, stderr: "" });
   });
 });

@@ -31,6 +31,9 @@ test.each([
   `npx hearsay sim --secret 'a  b' ${"--loss 0.1 ".repeat(9)}--swarm`,
   "`CONFIG SET hz 100`",
   "'hearsay stop demo'",
+  "chmod +x 'my old node'",
+  "npx --allow-git=root git+https://example.com/hearsay.git sim --seed 1",
+  String.raw`--protocol 'it'\''s my sum.mjs:rounds=6'`,
   "/home/me/my results/latest/results.html",
   "250 ms",
 ])("never splits %s", (piece) => {

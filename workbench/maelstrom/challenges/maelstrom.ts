@@ -6,11 +6,14 @@
  */
 import { join } from "node:path";
 import { PACKAGE_ROOT, RUNS_FROM_SOURCE } from "../../../lib/platform/paths.ts";
-import { shellQuote } from "../../../ui/terminal/printable.ts";
+import { shellCommand } from "../../../lib/platform/shell_command.ts";
 import type { Challenge } from "./challenge.ts";
 
 /** Under Plug'n'Play, the nodes find their dependencies only if Yarn has started Maelstrom. */
-const MAELSTROM = `${process.versions["pnp"] === undefined ? "" : "yarn exec "}maelstrom/maelstrom`;
+const MAELSTROM = [
+  process.versions["pnp"] !== undefined && ["yarn", "exec"],
+  "maelstrom/maelstrom",
+];
 
 /**
  * The executable and its first arguments. A clone's launcher script starts just one process per
@@ -18,14 +21,11 @@ const MAELSTROM = `${process.versions["pnp"] === undefined ? "" : "yarn exec "}m
  * start 25 nodes.
  */
 const BIN = RUNS_FROM_SOURCE
-  ? "bin/hearsay --"
-  : `${shellQuote(process.execPath)} -- ${shellQuote(join(PACKAGE_ROOT, "bin/hearsay.mjs"))}`;
+  ? ["bin/hearsay", "--"]
+  : [process.execPath, "--", join(PACKAGE_ROOT, "bin/hearsay.mjs")];
 
 /** @param bin A user's executable, to run instead of the bundled program. */
 export function maelstromCommand({ flags, program, args = [] }: Challenge, bin?: string): string {
-  if (bin !== undefined) {
-    const words = args.length === 0 ? [bin] : [bin, "--", ...args];
-    return [MAELSTROM, "test", flags, "--bin", ...words.map(shellQuote)].join(" ");
-  }
-  return [MAELSTROM, "test", flags, "--bin", BIN, "node", program, ...args].join(" ");
+  const node = bin === undefined ? [BIN, "node", program] : [bin, args.length > 0 && "--"];
+  return shellCommand(MAELSTROM, "test", flags.split(" "), "--bin", node, args);
 }

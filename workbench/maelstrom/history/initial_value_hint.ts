@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { jsonArgument, shellQuote } from "../../../ui/terminal/printable.ts";
+import { jsonArgument } from "../../../ui/terminal/printable.ts";
+import { shellCommand } from "../../../lib/platform/shell_command.ts";
 import type { Json, Operation } from "../../checkers/history.ts";
 import { canonical, same } from "../../checkers/json_values.ts";
 import {
@@ -50,7 +51,7 @@ export function withInitialValueHint(
     value = candidate;
   }
   if (value === undefined) return result;
-  const option = `--initial-value ${shellQuote(jsonArgument(value))} (initialValue in checkHistory)`;
+  const option = `${shellCommand("--initial-value", jsonArgument(value))} (initialValue in checkHistory)`;
   const explanation = `${failure.explanation} If registers start at ${clipJson(value)}, pass ${option}.`;
   return { ...result, failure: { ...failure, explanation } };
 }

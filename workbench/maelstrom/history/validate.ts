@@ -5,7 +5,7 @@
  */
 import { formatList, quote } from "../../../lib/format.ts";
 import { isNumber, isObject } from "../../../lib/json.ts";
-import { shellQuote } from "../../../ui/terminal/printable.ts";
+import { shellCommand } from "../../../lib/platform/shell_command.ts";
 import {
   type HistoryEvent,
   InvalidHistoryError,
@@ -158,7 +158,7 @@ export function requireSessions(history: readonly HistoryEvent[], check: string)
 function fieldError(at: number, field: string, problem: string): InvalidHistoryError {
   // The name comes from the history. Clojure's names often end with a question mark.
   const isPlain = /^[\p{L}\p{N}_.,:/?-]+$/u.test(field);
-  const option = `--ignore-fields ${isPlain ? shellQuote(field) : "with the name"} (ignoreFields in checkHistory)`;
+  const option = `--ignore-fields ${isPlain ? shellCommand(field) : "with the name"} (ignoreFields in checkHistory)`;
   return new InvalidHistoryError(at, `${problem}; if that is harmless, pass ${option}`);
 }
 

@@ -7,6 +7,7 @@ import { existsSync, realpathSync, statSync } from "node:fs";
 import { basename, delimiter, resolve } from "node:path";
 import { isExecutable } from "../../../lib/platform/executable.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";
+import { pathOperand, shellCommand } from "../../../lib/platform/shell_command.ts";
 
 /**
  * Looks for `bin` in the working directory and then, if it is a bare name, on PATH. As in
@@ -55,10 +56,10 @@ function canSpawn(file: string): boolean {
 }
 
 function notExecutable(bin: string, file: string): UserError {
-  const launcher = /\.(bat|cmd)$/i.test(file) ? "cmd -- /c" : "INTERPRETER --";
+  const launcher = /\.(bat|cmd)$/i.test(file) ? ["cmd", "--", "/c"] : ["INTERPRETER", "--"];
   const reason =
     process.platform === "win32"
-      ? `Windows starts only .exe files; for a script, use --bin ${launcher} "${file}"`
-      : `file is not executable (try chmod +x ${bin})`;
+      ? `Windows starts only .exe files; for a script, use ${shellCommand("--bin", launcher, file)}`
+      : `file is not executable; try: ${shellCommand("chmod", "+x", pathOperand(bin))}`;
   return new UserError(`cannot run ${bin}: ${reason}`, 2);
 }

@@ -3,58 +3,52 @@
  *
  * @module
  */
+import type { ShellOptions } from "../../../lib/platform/shell_command.ts";
 import { ownCommand } from "../../../lib/platform/own_command.ts";
-import { jsonArgument, shellQuote } from "../../../ui/terminal/printable.ts";
+import { jsonArgument } from "../../../ui/terminal/printable.ts";
 import { DEFAULT_PLAN, type TestPlan } from "../plan.ts";
-
-/** A flag, its value and its default. */
-type FlagValue = readonly [flag: string, value: Value, defaultValue?: Value];
-
-type Value = string | number | undefined;
 
 /**
  * Returns the command that reproduces a test, omitting flags that have their default value.
  *
- * @param program The shell-quoted flag that selects the program, such as `--bin ./node`. It is
- *   needed because the plan does not record the program.
+ * @param program The executable or module under test, which the plan does not record.
  */
-export function commandOf(plan: TestPlan, program = "--bin PROGRAM"): string {
-  const { latency, nemesis } = plan;
-  const pairs: readonly FlagValue[] = [
-    ["--time-limit", plan.timeLimitMs / 1000],
-    ["--rate", plan.rate, DEFAULT_PLAN.rate],
-    ["--concurrency", plan.concurrency],
-    ["--latency", latency.meanMs, DEFAULT_PLAN.latency.meanMs],
-    ["--latency-dist", latency.distribution, DEFAULT_PLAN.latency.distribution],
-    ["--delivery", plan.delivery, DEFAULT_PLAN.delivery],
-    ["--faults", jsonArgument(plan.faults), jsonArgument(DEFAULT_PLAN.faults)],
-    ["--nemesis", nemesis.faults.join(","), ""],
-    ["--nemesis-interval", nemesis.intervalMs / 1000, DEFAULT_PLAN.nemesis.intervalMs / 1000],
-    ["--topology", plan.topology, DEFAULT_PLAN.topology],
-    ["--availability", plan.availability],
-    ["--consistency-models", plan.consistencyModels.join(","), "strict-serializable"],
-    ["--key-count", plan.keyCount],
-    ["--max-txn-length", plan.maxTxnLength, DEFAULT_PLAN.maxTxnLength],
-    ["--max-writes-per-key", plan.maxWritesPerKey, DEFAULT_PLAN.maxWritesPerKey],
-    [
-      "--expect",
-      plan.expectations.map((each) => `${each.metric}${each.comparison}${each.bound}`).join(","),
-      "",
-    ],
-    ["--seed", plan.seed],
-  ];
-  const flags = pairs
-    .filter(([, value, defaultValue]) => value !== undefined && value !== defaultValue)
-    .map(([flag, value]) => `${flag} ${shellQuote(String(value))}`);
-  const compat = plan.checkMode === "compat" ? ["--compat"] : [];
-  const args = plan.args.length === 0 ? [] : ["--", ...plan.args.map(shellQuote)];
-  const head = `${ownCommand()} test -w ${plan.workload} ${program} ${nodesOf(plan)}`;
-  return [head, ...flags, ...compat, ...args].join(" ");
+export function commandOf(
+  plan: TestPlan,
+  program: { bin?: string; module?: string } = { bin: "PROGRAM" },
+): string {
+  const { workload, nodes, args } = plan;
+  // The default concurrency depends on the number of nodes.
+  const defaults: ShellOptions = { ...optionalFlags(DEFAULT_PLAN), "--concurrency": undefined };
+  const changed = Object.entries(optionalFlags(plan)).filter(
+    ([flag, value]) => value !== defaults[flag],
+  );
+  const hasDefaultNames = nodes.every((name, i) => name === `n${i}`);
+  return ownCommand(
+    ["test", "-w", workload, { "--bin": program.bin, "--module": program.module }],
+    hasDefaultNames ? ["--node-count", nodes.length] : ["--nodes", nodes.join(",")],
+    { "--time-limit": plan.timeLimitMs / 1000, ...Object.fromEntries(changed) },
+    { "--seed": plan.seed, "--compat": plan.checkMode === "compat" },
+    args.length > 0 && ["--", args],
+  );
 }
 
-function nodesOf({ nodes }: TestPlan): string {
-  const hasDefaultNames = nodes.every((name, i) => name === `n${i}`);
-  return hasDefaultNames
-    ? `--node-count ${nodes.length}`
-    : `--nodes ${shellQuote(nodes.join(","))}`;
+function optionalFlags(plan: TestPlan): ShellOptions {
+  return {
+    "--rate": plan.rate,
+    "--concurrency": plan.concurrency,
+    "--latency": plan.latency.meanMs,
+    "--latency-dist": plan.latency.distribution,
+    "--delivery": plan.delivery,
+    "--faults": jsonArgument(plan.faults),
+    "--nemesis": plan.nemesis.faults.join(","),
+    "--nemesis-interval": plan.nemesis.intervalMs / 1000,
+    "--topology": plan.topology,
+    "--availability": plan.availability,
+    "--consistency-models": plan.consistencyModels.join(","),
+    "--key-count": plan.keyCount,
+    "--max-txn-length": plan.maxTxnLength,
+    "--max-writes-per-key": plan.maxWritesPerKey,
+    "--expect": plan.expectations.map((each) => each.metric + each.comparison + each.bound).join(),
+  };
 }

@@ -191,7 +191,7 @@ describe("startup failures", () => {
   it("rejects a missing or non-executable file before the run starts", () => {
     const file = join(directory, "plain.txt");
     writeFileSync(file, "hello");
-    expect(() => resolveExecutable(file)).toThrow(`file is not executable (try chmod +x ${file})`);
+    expect(() => resolveExecutable(file)).toThrow(`file is not executable; try: chmod +x ${file}`);
     expect(() => resolveExecutable(join(directory, "none"))).toThrow("no such file");
     expect(() => resolveExecutable(`${directory}/`)).toThrow("is a directory");
     expect(() => resolveExecutable("no-such-command")).toThrow(

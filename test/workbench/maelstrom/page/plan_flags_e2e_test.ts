@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { expect, onTestFinished, test, vi } from "vitest";
 
 import { commandOf } from "../../../../workbench/maelstrom/page/plan_flags.ts";
-import { shellQuote } from "../../../../ui/terminal/printable.ts";
+import { shellCommand } from "../../../../lib/platform/shell_command.ts";
 import { DEFAULT_PLAN } from "../../../../workbench/maelstrom/plan.ts";
 
 test("quoted arguments round-trip through a shell", () => {
@@ -18,19 +18,19 @@ test("quoted arguments round-trip through a shell", () => {
     "~/a",
     "\\\\';\\",
   ];
-  const output = execFileSync("sh", ["-c", `printf '%s\\n' ${words.map(shellQuote).join(" ")}`], {
+  const output = execFileSync("sh", ["-c", `printf '%s\\n' ${shellCommand(words)}`], {
     encoding: "utf8",
   });
   expect(output.split("\n").slice(0, -1)).toEqual(words);
-  expect(shellQuote("./plain.ts")).toBe("./plain.ts");
+  expect(shellCommand("./plain.ts")).toBe("./plain.ts");
   // Within quotes, fish would take the backslash for an escape of the closing quote.
-  expect(shellQuote("\\';")).toBe(String.raw`''\\''\'';'`);
+  expect(shellCommand("\\';")).toBe(String.raw`''\\''\'';'`);
   // Only zsh expands this one.
-  expect(shellQuote("=node")).toBe("'=node'");
+  expect(shellCommand("=node")).toBe("'=node'");
 });
 
 test("quotes a path that contains a space", () => {
-  const command = commandOf(DEFAULT_PLAN, `--module ${shellQuote("/a b/node.ts")}`);
+  const command = commandOf(DEFAULT_PLAN, { module: "/a b/node.ts" });
   expect(command).toContain("--module '/a b/node.ts' ");
 });
 
