@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { ownCommand } from "../../lib/platform/own_command.ts";
+import { runHint } from "../../coordinator/progress/run_hint.ts";
 import { type Command, Option } from "commander";
 import { removeRunKeys } from "../../robots/redis/run_keyspace.ts";
 import { pollUntil, sleep } from "../../lib/platform/deadline.ts";
@@ -64,7 +64,7 @@ async function ensureEnded(store: RunStore, force: boolean): Promise<void> {
   if (description !== undefined && description.end === undefined) {
     if (held.size > 0 && !force) {
       throw new UserError(
-        `cannot clean ${run}: the run is still ${description.state} and has active robots: ${describeHolders(held)}; stop the run with '${ownCommand()} stop ${run}' or pass --force`,
+        `cannot clean ${run}: the run is still ${description.state} and has active robots: ${describeHolders(held)}; stop the run with ${runHint("stop", run)} or pass --force`,
       );
     }
     await endRun(store, { cause: "stopped", reason: "stopped by hearsay clean" });

@@ -6,7 +6,7 @@
 import { type Command, Option } from "commander";
 import { CommandWithShortHelp } from "../help.ts";
 import { booleanFromEnv } from "../../lib/platform/environment.ts";
-import { ownCommand } from "../../lib/platform/own_command.ts";
+import { commandForRun } from "../../coordinator/progress/run_hint.ts";
 import {
   checkRequirements,
   runRequirements,
@@ -282,7 +282,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
         isReady = true;
         if (options.keepResults)
           display.note(
-            `after the run, fetch the results with: ${ownCommand()} export ${options.run} | tar -xvf -`,
+            `after the run, fetch the results with: ${commandForRun("export", options.run)} | tar -xvf -`,
           );
         if (redis.access?.cliCommand)
           display.note(`inspect Redis with: ${redis.access.cliCommand}`);

@@ -12,7 +12,7 @@ import {
 import { describeLoss } from "../../results/run_result.ts";
 import { caveatRows, STATUS_STYLES } from "../../results/verdict.ts";
 import type { RunVerdict } from "../../lib/gossip/result.ts";
-import { ownCommand } from "../../lib/platform/own_command.ts";
+import { runHint } from "../../coordinator/progress/run_hint.ts";
 import type { Command } from "commander";
 import {
   formatList,
@@ -179,14 +179,14 @@ function warningsOf({
   if (state === "dealing") {
     if (coordinator !== null) return [];
     return [
-      `the run cannot start without its coordinator: repeat its command, or end the run with \`${ownCommand()} stop ${run}\`${hasWinner(config) ? ", which also erases a hidden secret" : ""}`,
+      `the run cannot start without its coordinator: repeat its command, or end the run with ${runHint("stop", run)}${hasWinner(config) ? ", which also erases a hidden secret" : ""}`,
     ];
   }
   if (obstacle !== null) return [obstacle];
   if (unattended.length === 0) return [];
   const names = formatList(unattended);
   return [
-    `no process is running ${names}: start \`${ownCommand()} host ${run}\` or \`${ownCommand()} robot ${run}\` on any machine`,
+    `no process is running ${names}: start ${runHint("host", run)} or ${runHint("robot", run)} on any machine`,
   ];
 }
 

@@ -7,7 +7,7 @@
  * @module
  */
 import { sleep } from "../../lib/platform/deadline.ts";
-import { ownCommand } from "../../lib/platform/own_command.ts";
+import { runHint } from "../progress/run_hint.ts";
 import { explainError } from "../../redis/errors.ts";
 import { COORDINATOR, RESULT_TTL_MS } from "../../robots/redis/keys.ts";
 import { KEY_TTL_MS } from "../../redis/client.ts";
@@ -109,7 +109,7 @@ export async function expireIfUnattended(store: RunStore): Promise<void> {
 
 /** Tells the user what to do after {@linkcode eraseSecret} has failed. */
 export function eraseWarning(run: string, error: unknown): string {
-  return `warning: the secret may still be in Redis (${explainError(error)}); erase it with '${ownCommand()} stop ${run}'`;
+  return `warning: the secret may still be in Redis (${explainError(error)}); erase it with ${runHint("stop", run)}`;
 }
 
 /**

@@ -9,7 +9,7 @@ import type { HearsayEvent } from "../../lib/events.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { after, monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Logger, LogLevel } from "../../lib/platform/logger.ts";
-import { ownCommand } from "../../lib/platform/own_command.ts";
+import { runHint } from "../progress/run_hint.ts";
 import { canPauseProcesses } from "../../lib/platform/signal_process.ts";
 import { seededRandom } from "../../lib/random.ts";
 import {
@@ -382,7 +382,7 @@ export class RobotSupervisor {
     if (!this.#failures.record(robot, "crash")) return;
     let warning = `keeps crashing on host ${this.#options.name}: ${cause}`;
     if (!this.#host.othersHaveRoom(this.provenCapacity!))
-      warning += `; no healthy host has room, so run '${ownCommand()} host ${this.#store.run}' on another machine`;
+      warning += `; no healthy host has room, so run ${runHint("host", this.#store.run)} on another machine`;
     if (this.#warnOnce(robot, "crash", warning))
       this.#options.logger.warn({ event: "robot-keeps-crashing", robot, warning });
   }

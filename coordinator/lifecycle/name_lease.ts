@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { ownCommand } from "../../lib/platform/own_command.ts";
+import { runHint } from "../progress/run_hint.ts";
 import type { RedisClient } from "../../redis/client.ts";
 import { explainIfSlow, pollUntil } from "../../lib/platform/deadline.ts";
 import { close, connect, whenReady } from "../../redis/connect.ts";
@@ -98,7 +98,7 @@ export class NameLease {
     if (!isAcquired) {
       const holders = await this.#leases.holders([COORDINATOR]);
       throw new UserError(
-        `cannot start: the run name is in use (${run} is coordinated by ${holders.get(COORDINATOR)}); choose another name with --run, or stop the existing run with '${ownCommand()} stop ${run}'`,
+        `cannot start: the run name is in use (${run} is coordinated by ${holders.get(COORDINATOR)}); choose another name with --run, or stop the existing run with ${runHint("stop", run)}`,
       );
     }
     const own = new Map([[COORDINATOR, this.#holder]]);

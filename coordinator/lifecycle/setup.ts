@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { join } from "node:path";
 import { Cluster } from "ioredis";
-import { ownCommand } from "../../lib/platform/own_command.ts";
+import { runHint } from "../progress/run_hint.ts";
 import { ownerOf, type RedisClient } from "../../redis/client.ts";
 import { chooseHashTags } from "../../robots/redis/keys.ts";
 import type { RobotId } from "../../lib/ids.ts";
@@ -119,7 +119,7 @@ export async function setUpRun(
     if (unfinished) await retry(() => store.takeOver()).catch(ignoreAttemptOver);
     else if (!(await retry(() => store.create(config, { secretDigest })))) {
       throw new UserError(
-        `cannot start: the run name is in use (${run} exists in Redis); pass --again to replace the existing run, remove it with '${ownCommand()} clean ${run}', or choose another name with --run`,
+        `cannot start: the run name is in use (${run} exists in Redis); pass --again to replace the existing run, remove it with ${runHint("clean", run)}, or choose another name with --run`,
       );
     }
     const logFile =

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { ownCommand } from "../../lib/platform/own_command.ts";
+import { runHint } from "../progress/run_hint.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { outlastOutage } from "../../redis/errors.ts";
 import { AttemptOverError } from "../../robots/redis/attempt.ts";
@@ -75,7 +75,7 @@ export class Termination {
     throw new UserError(
       store.isDeposed
         ? `another coordinator took over run ${store.run}, or it was cleaned, while this one was not responding`
-        : `run ${store.run} continues without a coordinator; repeat this command to attach to it, or end it with '${ownCommand()} stop ${store.run}'`,
+        : `run ${store.run} continues without a coordinator; repeat this command to attach to it, or end it with ${runHint("stop", store.run)}`,
     );
   }
 }

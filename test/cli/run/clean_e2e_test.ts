@@ -3,7 +3,10 @@ import { expect, test } from "vitest";
 import { runKeys, type RunName } from "../../../robots/redis/keys.ts";
 import type { RunStore } from "../../../robots/redis/run_store.ts";
 import { eventually } from "../../support/eventually.ts";
-import { freshRun } from "../../support/redis.ts";
+import { hearsay, tempDirectory } from "../../support/hearsay.ts";
+import { paste } from "../../support/paste.ts";
+import { freshRun, redisUrl } from "../../support/redis.ts";
+import { REQUIRES_POSIX } from "../../support/requirements.ts";
 import { command, waitForLeasePolls, makeRun, openStore, output, r1 } from "../fixture.ts";
 
 /** Creates sample Redis keys of every kind for a run, including the given number of inboxes. */
@@ -113,4 +116,27 @@ test("deletes the Redis keys of an abandoned run", async () => {
   const { run, store } = await makeRun();
   expect((await command("clean", run)).code).toBe(0);
   expect(await store.runFields()).toEqual({});
+});
+
+test("the suggested command stops the run on the given Redis server", REQUIRES_POSIX, async () => {
+  const { run, store, leases } = await makeRun();
+  await leases.acquire(r1, "box/1");
+  await store.redis.persist(store.keys.lease(r1));
+  const cwd = tempDirectory();
+  const args = ["clean", run, "--runs-dir", "my runs", `--redis=${redisUrl()}`];
+  const [, hint] = /stop the run with `(.*)`/.exec((await hearsay(args, { cwd })).stderr) ?? [];
+  expect(hint).toBe(`hearsay stop ${run} --redis ${redisUrl()} --runs-dir 'my runs'`);
+  await store.redis.del(store.keys.lease(r1));
+  await paste(hint!, cwd);
+  expect((await store.describe())?.state).toBe("stopped");
+});
+
+test("the suggested command does not reveal the password in --redis", async () => {
+  const { run, store, leases } = await makeRun();
+  await leases.acquire(r1, "box/1");
+  await store.redis.persist(store.keys.lease(r1));
+  const url = redisUrl().replace("//", "//default:hunter2@");
+  const { stderr } = await hearsay(["clean", run, "--redis", url]);
+  expect(stderr).toContain(`'hearsay stop ${run} --redis YOUR_REDIS_URL'`);
+  expect(stderr).not.toContain("hunter2");
 });

@@ -82,16 +82,14 @@ test("warns about robots that are not running, unless they are being restarted",
   const { run } = await makeBusyRun();
   const { stderr } = await command("status", run);
   expect(stderr).toBe(
-    `hearsay: warning: no process is running r2, r3: start \`hearsay host ${run}\` or \`hearsay robot ${run}\` on any machine\n`,
+    `hearsay: warning: no process is running r2, r3: start 'hearsay host ${run}' or 'hearsay robot ${run}' on any machine\n`,
   );
 });
 
 test("advises stop only if the coordinator is gone before it has stored the shares", async () => {
   const { run, store } = await makeRun();
   await store.redis.hset(store.keys.run, "state", "dealing");
-  expect((await command("status", run)).stderr).toContain(
-    `end the run with \`hearsay stop ${run}\``,
-  );
+  expect((await command("status", run)).stderr).toContain(`end the run with 'hearsay stop ${run}'`);
   await store.redis.set(store.keys.lease(COORDINATOR), "box/1");
   expect((await command("status", run)).stderr).toBe("");
 });
