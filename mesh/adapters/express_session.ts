@@ -445,7 +445,8 @@ export class MeshSessionStore extends Store {
       throw new InvalidValueError(
         `cookie must have a valid expiry, got ${inspect(expires ?? ttlMs)}`,
       );
-    // A lifetime that ends after the largest date is NaN, which gets the longest TTL too.
+    // `ttlMs` is NaN if the cookie expires later than a Date can express. The comparison is then
+    // false, so that session also gets the maximum TTL.
     return ttlMs < SESSION_TTL_MS_MAX ? ttlMs : SESSION_TTL_MS_MAX;
   }
 

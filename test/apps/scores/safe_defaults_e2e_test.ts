@@ -12,7 +12,10 @@ import { eventually } from "../../support/eventually.ts";
 import { freePorts } from "../../support/free_ports.ts";
 import { openScores, send } from "../../support/scores_cluster.ts";
 
-/** Counts as a public address, although the node listens on loopback and contacts nobody. */
+/**
+ * Makes a node believe that other machines can reach it. The address is only advertised: the node
+ * still listens on loopback, and has no peers to connect to.
+ */
 const PUBLIC = { advertise: "scores.test:8081" };
 
 test.each([
