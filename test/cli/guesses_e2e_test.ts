@@ -49,6 +49,10 @@ function proposalOf(error: string): string | undefined {
   return error.split("; try: hearsay ")[1];
 }
 
+test("tells the user of scores to omit --no-get-updates", async () => {
+  expect(await errorOf("scores --no-get-updates")).toContain("with GET, so omit it");
+});
+
 test.each([
   ["simulate", "sim"],
   ["push-sum", "sim --protocol push-sum"],

@@ -24,6 +24,13 @@ describe("openStore", () => {
     },
   );
 
+  test("keeps a user's file named 'latest'", async () => {
+    const dir = tempDirectory();
+    writeFileSync(join(dir, "latest"), "my notes");
+    await openStore(dir, ECHO, NOW);
+    expect(readFileSync(join(dir, "latest"), "utf8")).toBe("my notes");
+  });
+
   test("writes files from a string or a stream", async () => {
     const run = await openStore(tempDirectory(), ECHO, NOW);
     await run.write("results.json", "{}");
