@@ -34,8 +34,8 @@ type RuleSettings = MessageFaultSettings & Pick<SettingValues, "crash" | "crashA
  */
 const REORDER_DELAY_MS = 200;
 
-/** Room for the most rules that a plan may have, with indentation and long lists of robots. */
-const PLAN_BYTES_MAX = 16 * MIB;
+/** Room for 400,000 names of robots. Parsing nested brackets takes 100 times as much memory. */
+const PLAN_BYTES_MAX = 4 * MIB;
 
 /** Checks whether a setting concerns faults. */
 export function isFaultSetting(name: string): boolean {
@@ -119,10 +119,18 @@ export function readPlan(path: string, parse: PlanParser = parsePlan): FaultPlan
   const text = isPlan ? path : readText(path, "fault plan", PLAN_BYTES_MAX);
   let content: unknown;
   try {
-    content = JSON.parse(replaceControls(text));
+    content = JSON.parse(replaceControls(withoutComments(text)));
   } catch (error) {
     const reason = `invalid JSON: ${(error as SyntaxError).message}`;
     throw usageError(`cannot use the fault plan ${path}: ${reason}`);
   }
   return refuseInvalid(`the fault plan ${path}`, () => parse(content));
+}
+
+/** Blanks the comments and trailing commas that people type, so that errors keep their positions. */
+function withoutComments(json: string): string {
+  const blank = (match: string, string?: string): string => string ?? match.replaceAll(/./g, " ");
+  return json
+    .replaceAll(/("(?:[^"\\]|\\.)*"?)|(?:\/\/|#).*|\/\*(?:[^*/]|\*(?!\/)|\/(?!\*))*\*\//g, blank)
+    .replaceAll(/("(?:[^"\\]|\\.)*"?)|,(?=\s*[\]}])/g, blank);
 }
