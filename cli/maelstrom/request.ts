@@ -11,7 +11,9 @@ import {
   MODELS,
   modelNamed,
 } from "../../workbench/checkers/transactions/models.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { quote } from "../../lib/format.ts";
+import { printNotice } from "../../ui/terminal/wrap.ts";
+import { usageError } from "../../lib/platform/user_error.ts";
 import { findFaultPlanProblem } from "../../workbench/maelstrom/network/fault_plan_problem.ts";
 import { TEST_REPLAY, type TestReplay } from "../../workbench/maelstrom/run/case_file.ts";
 import { parseExpectations } from "../../workbench/maelstrom/expectation.ts";
@@ -77,6 +79,12 @@ const CONCURRENCY_MAX = 10_000;
 /** Matches reserved node names: built-in services, and clients such as `c1`. */
 const RESERVED_NAME = /^(lin-kv|seq-kv|lww-kv|lin-tso|c\d+)$/;
 
+/** Ample for the most nodes, with long names and comments. */
+const NODE_LIST_BYTES_MAX = MIB;
+
+/** Matches the usual titles of a column of node names. */
+const HEADER = /^((node|host|server)([ _-]?(name|id))?|name|id)s?$/i;
+
 export function planOf(flags: TestFlags, args: readonly string[], seed: string): TestPlan {
   const nodes = collectNodeNames(flags);
   return {
@@ -114,7 +122,7 @@ export function withFaultFile(plan: TestPlan, { faults: paths, module }: TestFla
   const added = { rules: faults.rules.slice(plan.faults.rules.length) };
   const problem = findFaultPlanProblem(added, plan.nodes, module !== undefined);
   if (problem === undefined) return { ...plan, faults };
-  throw new UserError(`cannot use the fault plan ${String(paths)}: ${problem}`, 2);
+  throw usageError(`cannot use the fault plan ${String(paths)}: ${problem}`);
 }
 
 /**
@@ -130,26 +138,44 @@ function collectNodeNames({
   const given = nodes?.split(",").map((name) => name.trim()) ?? [];
   const names = [...(nodesFile === undefined ? [] : readNames(nodesFile)), ...given, ...node];
   if (names.length === 0 && nodesFile === undefined) return DEFAULT_PLAN.nodes;
+  if (names.length === 0 || names.length > NODES_MAX)
+    throw usageError(`the number of nodes must be from 1 to ${NODES_MAX}, got ${names.length}`);
   const bad = names.find(
     (name, i) => name === "" || RESERVED_NAME.test(name) || names.indexOf(name) !== i,
   );
-  if (bad === undefined && names.length >= 1 && names.length <= NODES_MAX) return names;
-  throw new UserError(
-    bad === undefined
-      ? `the number of nodes must be from 1 to ${NODES_MAX}, got ${names.length}`
-      : `a node name must be unique, non-empty, and not reserved for a service or client (such as c0), got "${bad}"`,
-    2,
+  if (bad === undefined) return names;
+  throw usageError(
+    `a node name must be unique, non-empty, and not reserved for a service or client (such as c0), got ${quote(bad)}`,
   );
 }
 
-/** Ample for the most nodes, with long names and comments. */
-const NODE_LIST_BYTES_MAX = MIB;
-
+/** Reads one name per line, or the column of a spreadsheet whose header says that it has the names. */
 function readNames(file: string): string[] {
-  return readText(file, "node list", NODE_LIST_BYTES_MAX)
-    .split("\n")
-    .map((line) => line.trim())
-    .filter((line) => line !== "");
+  const rows = readText(file, "node list", NODE_LIST_BYTES_MAX)
+    .split(/\r\n?|\n/)
+    .map((line, index) => ({ line, index, cells: cellsOf(line) }))
+    .filter(({ cells }) => cells.some((cell) => cell !== ""));
+  const isTitle = (cell: string): boolean => HEADER.test(cell);
+  const hasHeader = rows.length > 1 && rows[0]!.cells.filter(isTitle).length === 1;
+  const header = hasHeader ? rows.shift() : undefined;
+  if (header) printNotice(`skipping ${quote(header.line)} in ${file} as a header`);
+  return rows.map(({ line, index, cells }) => {
+    // Columns with another title are ignored, but not the cells beyond the header.
+    const names = cells.filter((cell, at) => cell !== "" && isTitle(header?.cells[at] ?? "name"));
+    if (names.length === 1 && /^[\p{L}\p{M}\p{N}_.:@-]+$/u.test(names[0]!)) return names[0]!;
+    throw usageError(
+      `cannot use the node list ${file}: line ${index + 1} must have one name (letters, digits and _.:@-) or start with #, got ${quote(line)}`,
+    );
+  });
+}
+
+/** Splits a line without its comment. Excel may announce the separator in a line of its own. */
+function cellsOf(line: string): string[] {
+  return line
+    .replace(/(^"?|\s)#.*|^sep=.$/, "")
+    .replaceAll(/"([^"]*)"/g, (_, text: string) => text.replaceAll(/[,;\t]/g, " "))
+    .split(/[,;\t]/)
+    .map((cell) => cell.trim());
 }
 
 /**
@@ -160,10 +186,9 @@ function parseConcurrency(text: string, nodeCount: number): number {
   const match = /^(\d+)(n?)$/.exec(text.trim());
   const value = match === null ? Number.NaN : Number(match[1]) * (match[2] === "n" ? nodeCount : 1);
   if (value >= 1 && value <= CONCURRENCY_MAX) return value;
-  throw new UserError(
+  throw usageError(
     `--concurrency must be an integer from 1 to ${CONCURRENCY_MAX} or a per-node count ` +
       `such as 4n, got "${text}"`,
-    2,
   );
 }
 
@@ -171,16 +196,15 @@ function parseAvailability(text: string | undefined): TestPlan["availability"] {
   if (text === undefined || text === "total") return text;
   const value = text.trim() === "" ? Number.NaN : Number(text);
   if (value >= 0 && value <= 1) return value;
-  throw new UserError(`--availability must be "total" or a number from 0 to 1, got "${text}"`, 2);
+  throw usageError(`--availability must be "total" or a number from 0 to 1, got "${text}"`);
 }
 
 function parseConsistencyModels(text: string): ConsistencyModel[] {
   return text.split(",").map((each) => {
     const model = modelNamed(each.trim());
     if (model !== undefined) return model;
-    throw new UserError(
+    throw usageError(
       `unknown consistency model "${each}" in --consistency-models; valid models are: ${MODELS.join(", ")}`,
-      2,
     );
   });
 }
@@ -206,7 +230,7 @@ export async function readTestReplay(
       basename(dirname(b)).localeCompare(basename(dirname(a))),
     );
     const hint = newest === undefined ? "" : `; the most recent one is ${newest}`;
-    throw new UserError(`cannot replay ${file}: the run in ${run} saved no failure${hint}`, 2);
+    throw usageError(`cannot replay ${file}: the run in ${run} saved no failure${hint}`);
   }
   const replay = readReplay(file, TEST_REPLAY);
   if (module !== undefined) return { ...replay, module };
