@@ -15,7 +15,7 @@ import { MIB, readText } from "../../lib/platform/read_input.ts";
  */
 const POLL_INTERVAL_MS = 500;
 
-/** Room for about 100,000 entries. Public lists have a few thousand. */
+/** Room for the 10,000 lines that a list may have, at 100 bytes each. */
 const WORD_LIST_BYTES_MAX = MIB;
 
 export class WordList implements Disposable {

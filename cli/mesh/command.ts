@@ -10,6 +10,7 @@ import type { MeshOptions } from "../../mesh/node/mesh_options.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { printable, printableJson } from "../../ui/terminal/printable.ts";
 import { columnsOf, printNotice, wrapLine } from "../../ui/terminal/wrap.ts";
+import { LineReader } from "../../workbench/node/line_reader.ts";
 import { listenProblem } from "../shared/listen_problem.ts";
 import {
   advertiseOption,
@@ -187,6 +188,9 @@ function reportError(problem: string): void {
   process.exitCode = 1;
 }
 
+/** Room for a command with the largest value, 100 KiB, even if every character is escaped. */
+const LINE_BYTES_MAX = 2 ** 20;
+
 /** The read-eval-print loop. Events are printed above the line being edited. */
 class Prompt {
   readonly ended: Promise<void>;
@@ -214,7 +218,8 @@ class Prompt {
     });
     this.ended = new Promise((resolve) => this.#lines.on("close", resolve));
     this.#lines.on("close", () => this.#onClose());
-    this.#lines.on("line", (line) => this.#execute(line));
+    if (process.stdin.isTTY) this.#lines.on("line", (line) => this.#execute(line));
+    else this.#readScript();
     // Terminal I/O fails once the window is closed. That must not prevent the final flush.
     if (this.#isInteractive)
       for (const stream of [this.#lines, process.stderr]) stream.on("error", () => {});
@@ -239,6 +244,19 @@ class Prompt {
     if (this.#isInteractive)
       this.#print(wrapLine(line, columnsOf(process.stdout)).split("\n"), null);
     else printNotice(line);
+  }
+
+  /** Executes the lines of a file or pipe, in which readline would accept any length and bytes. */
+  #readScript(): void {
+    const bad = (_: string, number: number, reason: string): void => {
+      if (this.#isClosed) return;
+      printNotice(`line ${number} of standard input ${reason}`);
+      process.exitCode = 2;
+      this.close();
+    };
+    const reader = new LineReader({ line: (line) => this.#execute(line), bad }, LINE_BYTES_MAX);
+    process.stdin.on("data", (chunk: Buffer) => reader.push(chunk));
+    process.stdin.prependListener("end", () => reader.end());
   }
 
   #onClose(): void {

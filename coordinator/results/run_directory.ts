@@ -12,8 +12,9 @@ import {
   statSync,
   type WriteStream,
 } from "node:fs";
-import { access, constants, mkdir, readdir, readFile, rename, rm } from "node:fs/promises";
+import { access, constants, mkdir, readdir, readFile, stat, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
+import { decodeText, MIB } from "../../lib/platform/read_input.ts";
 import { makeDirectories } from "../../lib/platform/make_directories.ts";
 import { removeTemporaryFiles, writeAtomically } from "../../lib/storage/write_atomically.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
@@ -189,6 +190,9 @@ export function currentTimestamp(): string {
   return new Date().toISOString().replaceAll(/[-:Z]/g, "");
 }
 
+/** Room for the run.json or report.html of a run with millions of edges. */
+export const RESULT_FILE_BYTES_MAX: number = 256 * MIB;
+
 /** Run metadata read from run.json. */
 export interface RecordedRun {
   readonly run: RunName;
@@ -230,7 +234,11 @@ export async function newestRun(dir: string): Promise<RecordedRun | undefined> {
  */
 export async function readRunRecord(directory: string): Promise<RecordedRun | undefined> {
   try {
-    const content = (await readFile(join(directory, "run.json"), "utf8")).trim();
+    // Unlike `readText`, these calls leave the process responsive while a disk stalls.
+    const path = join(directory, "run.json");
+    const stats = await stat(path);
+    if (!stats.isFile() || stats.size > RESULT_FILE_BYTES_MAX) return undefined;
+    const content = decodeText(await readFile(path));
     const record = JSON.parse(content) as Record<string, unknown>;
     const { run, redis, redisDirectory, startedAt, result } = record;
     if (typeof run !== "string" || !isRunName(run) || typeof redis !== "string") return undefined;

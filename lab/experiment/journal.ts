@@ -37,6 +37,9 @@ import { isFaultSetting } from "../../coordinator/settings/faults.ts";
 /** A journal is read in pieces of this size, each of which usually holds many lines. */
 const READ_BYTES = 1 << 20;
 
+/** Room for a run whose curve has 32 values in each of 100,000 rounds. */
+const LINE_MIB_MAX = 128;
+
 /** A journal may come from someone else, and its values end up in a table and in commands. */
 const journalLine = z.object({
   ...simulatedRowSchema.shape,
@@ -149,10 +152,10 @@ export function lockJournal(path: string): Disposable {
 export function readHeader(
   path: string,
 ): { readonly codeHash: string; readonly otherRelease: string | undefined } | undefined {
-  const first =
-    existsSync(path) && statSync(path).isFile() ? readLines(path).next().value?.text : undefined;
+  if (!existsSync(path) || !statSync(path).isFile()) return undefined;
+  const first = /^.*\r?\n/.exec(readSpan(path, { offset: 0, length: READ_BYTES }).toString())?.[0];
   const header = first === BARE_HEADER.text ? BARE_HEADER : parseLine(journalHeader, first);
-  if (header === undefined || !first?.endsWith("\n")) return undefined;
+  if (header === undefined) return undefined;
   const { codeHash, hearsay } = header;
   return { codeHash, otherRelease: hearsay === VERSION ? undefined : hearsay };
 }
@@ -318,7 +321,14 @@ function* readLines(path: string): Generator<LineSpan & { readonly text: string 
   for (let offset = 0; ;) {
     let length = rest.indexOf("\n") + 1;
     if (length === 0) {
-      const chunk = readSpan(path, { offset: offset + rest.length, length: READ_BYTES });
+      if (rest.length >= LINE_MIB_MAX * 2 ** 20)
+        throw usageError(`cannot read ${path}: a line is longer than ${LINE_MIB_MAX} MiB`);
+      // Doubling keeps the time for a long line linear.
+      const wanted = Math.max(
+        READ_BYTES,
+        Math.min(rest.length, LINE_MIB_MAX * 2 ** 20 - rest.length),
+      );
+      const chunk = readSpan(path, { offset: offset + rest.length, length: wanted });
       rest = Buffer.concat([rest, chunk]);
       if (chunk.length > 0) continue;
       if (rest.length === 0) return;

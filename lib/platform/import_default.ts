@@ -13,6 +13,9 @@ import { runInThisContext } from "node:vm";
 /** Time limit for locating a syntax error. The process normally ends within 100 ms. */
 const LOCATE_TIMEOUT_MS = 10_000;
 
+/** Several times a bundle that contains the TypeScript compiler, which has 9 MB. */
+const MODULE_MIB_MAX = 64;
+
 const TYPESCRIPT = /\.[cm]?tsx?$/;
 
 const require = Module.createRequire(import.meta.url);
@@ -29,6 +32,8 @@ export async function importDefault(path: string): Promise<ImportedDefault> {
   const found = await stat(file).catch(() => undefined);
   if (found === undefined) return { ok: false, problem: "no such file" };
   if (!found.isFile()) return { ok: false, problem: "not a file" };
+  if (found.size > MODULE_MIB_MAX * 2 ** 20)
+    return { ok: false, problem: `it is larger than ${MODULE_MIB_MAX} MiB` };
   try {
     const namespace: unknown = await import(pathToFileURL(file).href);
     return { ok: true, value: unwrapExports(namespace)["default"] };

@@ -3,11 +3,19 @@
  *
  * @module
  */
-import { closeSync, constants, createReadStream, openSync, readSync, statSync } from "node:fs";
+import {
+  closeSync,
+  constants,
+  createReadStream,
+  openSync,
+  readFileSync,
+  readSync,
+  statSync,
+} from "node:fs";
 import { Socket } from "node:net";
 import { addAbortSignal, pipeline, type Readable } from "node:stream";
 import { createGunzip, gunzipSync } from "node:zlib";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError, type UserError } from "../../lib/platform/user_error.ts";
 
 /** The unit in which limits are stated. */
 export const MIB: number = 2 ** 20;
@@ -64,13 +72,18 @@ export function readText(
     let bytes = readBounded(path, bytesMax);
     if (mayBeGzip && bytes[0] === GZIP_FIRST_BYTE)
       bytes = gunzipSync(bytes, { maxOutputLength: bytesMax });
-    // Zeros are valid UTF-8, so UTF-16 without a byte order mark would pass as other names or keys.
-    if (bytes.includes(0)) throw new Error(NOT_UTF8);
-    return utf8Decoder().decode(bytes);
+    return decodeText(bytes);
   } catch (error) {
     const isInflated = (error as NodeJS.ErrnoException).code === "ERR_BUFFER_TOO_LARGE";
     throw readError(path, description, isInflated ? tooLarge(bytesMax) : error);
   }
+}
+
+/** Decodes a whole file. @throws Error unless it is UTF-8 text. */
+export function decodeText(bytes: Buffer): string {
+  // Zeros are valid UTF-8, so UTF-16 without a byte order mark would pass as other names or keys.
+  if (bytes.includes(0)) throw new Error(NOT_UTF8);
+  return utf8Decoder().decode(bytes);
 }
 
 /**
@@ -86,8 +99,13 @@ export async function* streamInput(
 ): AsyncGenerator<string> {
   try {
     const decoder = utf8Decoder();
-    for await (const bytes of decompress(addAbortSignal(signal, openInput(path))))
+    let start = "";
+    for await (const bytes of decompress(addAbortSignal(signal, openInput(path)))) {
+      // A log may contain zeros, but only UTF-16 or a binary file has one in its first character.
+      if (start.length < 2) start += bytes.toString("latin1", 0, 2 - start.length);
+      if (start.includes("\0")) throw new Error(NOT_UTF8);
       yield decoder.decode(bytes, { stream: true });
+    }
     yield decoder.decode();
   } catch (error) {
     throw readError(path, description, error);
@@ -99,7 +117,9 @@ function utf8Decoder(): InstanceType<typeof TextDecoder> {
 }
 
 function readBounded(path: string, bytesMax: number): Buffer {
-  if (statSync(path).size > bytesMax) throw tooLarge(bytesMax);
+  const stats = statSync(path);
+  if (stats.size > bytesMax) throw tooLarge(bytesMax);
+  if (stats.isFile() && stats.size > 0) return readFileSync(path);
   const file = openSync(path, "r");
   try {
     const buffer = Buffer.alloc(CHUNK_BYTES);
@@ -151,15 +171,13 @@ async function* decompress(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer
 }
 
 function readError(path: string, description: string, error: unknown): UserError {
-  if (path === "")
-    return new UserError(`cannot read the ${description}: the file name is empty`, 2);
+  if (path === "") return usageError(`cannot read the ${description}: the file name is empty`);
   const { code, message } = error as NodeJS.ErrnoException;
   const isMounted = code === "EACCES" && process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined;
   const hint = isMounted
     ? `; the container runs as user ${process.getuid?.()}, so run 'chmod a+r' on the file on the host (a directory with mode 700 keeps it private)`
     : "";
-  return new UserError(
+  return usageError(
     `cannot read the ${description} ${path}: ${REASONS[code ?? ""] ?? message}${hint}`,
-    2,
   );
 }

@@ -17,8 +17,11 @@ import { VERSION } from "../platform/version.ts";
 /** File format version. All other versions are rejected. */
 const FILE_VERSION = 2;
 
-/** Above the largest replay that hearsay writes, which holds an edge list. */
+/** Above the 230 MB that a replay takes with the densest edge list of 128 MiB. */
 export const REPLAY_BYTES_MAX: number = 256 * 2 ** 20;
+
+/** Far more than hearsay writes. Deeper values would exhaust the stack, or the parser's memory. */
+const DEPTH_MAX = 256;
 
 /** Values quoted in error messages are truncated to this length. */
 const QUOTE_CHARS_MAX = 60;
@@ -80,6 +83,7 @@ export type ParsedReplay<T> =
 export function parseReplay<T>(text: string, { kind, schema }: ReplayFormat<T>): ParsedReplay<T> {
   let content: unknown;
   try {
+    checkDepth(text);
     content = parseJson(replaceControls(text));
   } catch (error) {
     return { ok: false, problem: `invalid JSON: ${(error as SyntaxError).message}` };
@@ -101,6 +105,14 @@ export function parseReplay<T>(text: string, { kind, schema }: ReplayFormat<T>):
       ? `not have the field ${quote(issue.keys[0], QUOTE_CHARS_MAX)}`
       : `be ${issue.message}, got ${quote(given, QUOTE_CHARS_MAX)}`;
   return { ok: false, problem: `${field} must ${problem}` };
+}
+
+function checkDepth(json: string): void {
+  let depth = 0;
+  for (const [, open, close] of json.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|([[{])|([\]}])/g)) {
+    if (close) depth -= 1;
+    if (open && ++depth > DEPTH_MAX) throw new SyntaxError("values are nested too deeply");
+  }
 }
 
 /**

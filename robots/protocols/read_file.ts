@@ -10,7 +10,7 @@ import { existsSync, realpathSync, statSync } from "node:fs";
 import { dirname, join, posix, relative } from "node:path";
 import { stripTypes } from "../../lib/platform/import_default.ts";
 import { MIB, readText } from "../../lib/platform/read_input.ts";
-import { UserError } from "../../lib/platform/user_error.ts";
+import { usageError, UserError } from "../../lib/platform/user_error.ts";
 import { importedName, loadJson, type ImportedSource, type ProtocolSource } from "./compile.ts";
 import {
   describeLoadError,
@@ -33,10 +33,7 @@ export function readProtocolFile(path: string): ProtocolSource {
     return new ProtocolReader(path).read();
   } catch (error) {
     if (error instanceof UserError) throw error;
-    throw new UserError(
-      `cannot load the protocol ${path}: ${describeLoadError(error, path).text}`,
-      2,
-    );
+    throw usageError(`cannot load the protocol ${path}: ${describeLoadError(error, path).text}`);
   }
 }
 

@@ -35,3 +35,11 @@ it("throws if the word list file does not exist", () => {
     `cannot read the word list ${path}: no such file`,
   );
 });
+
+it("refuses a list that is too large or not UTF-8", () => {
+  const path = join(tempDirectory(), "words");
+  writeFileSync(path, "#".repeat(2 ** 20 + 1));
+  expect(() => new WordList(path, () => {})).toThrow("it is larger than 1 MiB");
+  writeFileSync(path, "censor blöd", "latin1");
+  expect(() => new WordList(path, () => {})).toThrow("save it as UTF-8");
+});

@@ -29,8 +29,17 @@ type Fields = Record<string, Json>;
 /** Maximum length of one event in characters, which is well below V8's limit for a string. */
 const EVENT_LENGTH_MAX = 2 ** 27;
 
+/**
+ * Number of characters within which the first event must end, so that a huge file of another kind is
+ * not searched to its end. A jepsen.log starts with the setup of a cluster, which is far shorter.
+ */
+const PREAMBLE_LENGTH_MAX = 2 ** 25;
+
 /** Number of characters from which the format is detected. */
 const DETECTION_LENGTH = 4096;
+
+const EXPECTED_FORMAT =
+  "expected EDN, JSON, JSONL, history.txt or a jepsen.log that contains operations";
 
 /** JSON records start with a quoted key and a colon, whereas EDN records start with a keyword. */
 const JSON_START = /^[\s[]*\{\s*"[^"]*"\s*:((null|true|false)\s*[,}]|[^a-z])/;
@@ -72,10 +81,12 @@ class HistoryParser {
   #enclosure: "unknown" | "none" | "]" | ")" | "closed" = "unknown";
   #hasProcesses: boolean | undefined;
   #hasEvents = false;
+  #totalLength = 0;
   /** Whether the last event had an error, whose text may continue on the following lines. */
   #isInError = false;
 
   push(chunk: string): void {
+    this.#totalLength += chunk.length;
     if (this.#rest.length + chunk.length < this.#wantedLength) {
       this.#rest += chunk;
       return;
@@ -85,16 +96,16 @@ class HistoryParser {
     this.#parse(false);
     if (this.#rest.length > EVENT_LENGTH_MAX)
       throw new HistorySyntaxError(this.#line, "the event does not end within 128 MiB");
-    this.#wantedLength = 2 * this.#rest.length;
+    if (!this.#hasEvents && this.#totalLength > PREAMBLE_LENGTH_MAX)
+      throw new HistorySyntaxError(1, `${EXPECTED_FORMAT} within the first 32 MiB`);
+    const lengthMax = this.#hasEvents ? EVENT_LENGTH_MAX : PREAMBLE_LENGTH_MAX;
+    this.#wantedLength = Math.min(2 * this.#rest.length, lengthMax + 1);
   }
 
   end(): HistoryFile {
     this.#parse(true);
     if (this.#format === "log" && !this.#hasEvents)
-      throw new HistorySyntaxError(
-        1,
-        "expected EDN, JSON, JSONL, history.txt or a jepsen.log that contains operations",
-      );
+      throw new HistorySyntaxError(1, EXPECTED_FORMAT);
     return { history: this.#history, lines: this.#lines };
   }
 
