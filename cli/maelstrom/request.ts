@@ -82,9 +82,6 @@ const RESERVED_NAME = /^(lin-kv|seq-kv|lww-kv|lin-tso|c\d+)$/;
 /** Ample for the most nodes, with long names and comments. */
 const NODE_LIST_BYTES_MAX = MIB;
 
-/** Matches the usual titles of a column of node names. */
-const HEADER = /^((node|host|server)([ _-]?(name|id))?|name|id)s?$/i;
-
 export function planOf(flags: TestFlags, args: readonly string[], seed: string): TestPlan {
   const nodes = collectNodeNames(flags);
   return {
@@ -155,7 +152,6 @@ function readNames(file: string): string[] {
     .split(/\r\n?|\n/)
     .map((line, index) => ({ line, index, cells: cellsOf(line) }))
     .filter(({ cells }) => cells.some((cell) => cell !== ""));
-  const isTitle = (cell: string): boolean => HEADER.test(cell);
   const hasHeader = rows.length > 1 && rows[0]!.cells.filter(isTitle).length === 1;
   const header = hasHeader ? rows.shift() : undefined;
   if (header) printNotice(`skipping ${quote(header.line)} in ${file} as a header`);
@@ -167,6 +163,11 @@ function readNames(file: string): string[] {
       `cannot use the node list ${file}: line ${index + 1} must have one name (letters, digits and _.:@-) or start with #, got ${quote(line)}`,
     );
   });
+}
+
+/** Returns whether a cell is one of the usual titles of a column of node names. */
+function isTitle(cell: string): boolean {
+  return /^((node|host|server)([ _-]?(name|id))?|name|id)s?$/i.test(cell);
 }
 
 /** Splits a line without its comment. Excel may announce the separator in a line of its own. */

@@ -129,8 +129,14 @@ export function readPlan(path: string, parse: PlanParser = parsePlan): FaultPlan
 
 /** Blanks the comments and trailing commas that people type, so that errors keep their positions. */
 function withoutComments(json: string): string {
-  const blank = (match: string, string?: string): string => string ?? match.replaceAll(/./g, " ");
   return json
-    .replaceAll(/("(?:[^"\\]|\\.)*"?)|(?:\/\/|#).*|\/\*(?:[^*/]|\*(?!\/)|\/(?!\*))*\*\//g, blank)
-    .replaceAll(/("(?:[^"\\]|\\.)*"?)|,(?=\s*[\]}])/g, blank);
+    .replaceAll(
+      /("(?:[^"\\]|\\.)*"?)|(?:\/\/|#).*|\/\*(?:[^*/]|\*(?!\/)|\/(?!\*))*\*\//g,
+      blankUnlessString,
+    )
+    .replaceAll(/("(?:[^"\\]|\\.)*"?)|,(?=\s*[\]}])/g, blankUnlessString);
+}
+
+function blankUnlessString(match: string, string?: string): string {
+  return string ?? match.replaceAll(/./g, " ");
 }

@@ -21,7 +21,7 @@ import { usageError, type UserError } from "../../lib/platform/user_error.ts";
 export const MIB: number = 2 ** 20;
 
 /** Room for a bundle of every public certificate authority (220 KB), and for thousands of keys. */
-export const CREDENTIAL_BYTES_MAX: number = MIB;
+export const CREDENTIAL_BYTES_MAX: number = 2 ** 20;
 
 /** The capacity of a pipe on Linux, and so the most that one read returns. */
 const CHUNK_BYTES = 64 * 1024;

@@ -171,9 +171,9 @@ describe("resuming an experiment", () => {
   });
 });
 
-describe("text with a byte order mark", () => {
-  const encode = (text: string): Buffer => Buffer.from(`\uFEFF${text}`);
+const encode = (text: string): Buffer => Buffer.from(`\uFEFF${text}`);
 
+describe("text with a byte order mark", () => {
   test("is read from every kind of input file, but a secret stays bytes", async () => {
     const cwd = directoryWith({
       "plan.json": encode('{"rules":[{"kind":"loss","rate":0.3}]}\r\n'),

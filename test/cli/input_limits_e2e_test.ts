@@ -9,6 +9,7 @@ import { describe, expect, test } from "vitest";
 import { createProgram } from "../../cli/main.ts";
 import { readPlan } from "../../coordinator/settings/faults.ts";
 import { tempDirectory } from "../support/hearsay.ts";
+import { REQUIRES_POSIX } from "../support/requirements.ts";
 import { hearsayInProcess } from "./in_process.ts";
 
 const BIN = join(import.meta.dirname, "../../bin/hearsay.mjs");
@@ -94,7 +95,7 @@ test("every option that names a file is covered here", async () => {
   expect(unknownOf(await createProgram())).toEqual([]);
 });
 
-describe.skipIf(process.platform === "win32")("input above the limit", () => {
+describe("input above the limit", REQUIRES_POSIX, () => {
   test.for([...TEXTS, ...OTHERS])("%s refuses a file of 600 MB unread", ([line, mibMax]) => {
     const cwd = directoryWith("text", "in.mjs", 600e6);
     expectCheapRefusal(`hearsay ${line}`, cwd, `it is larger than ${mibMax} MiB`);

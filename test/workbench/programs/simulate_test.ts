@@ -55,7 +55,7 @@ test.each<[unknown, unknown, string]>([
   [{ timeLimitMs: Infinity }, InvalidValueError, "timeLimitMs must be"],
   [{ signal: {} }, InvalidValueError, "an AbortSignal"],
   [{ replay: "a.json", seeds: 2 }, InvalidValueError, "cannot use seeds with replay"],
-  [{ replay: "missing.json" }, InvalidValueError, "cannot use the replay file missing.json"],
+  [{ replay: "missing.json" }, InvalidValueError, "cannot read the replay file missing.json"],
   [null, InvalidTypeError, "options must be an object"],
 ])("rejects the options %j", async (options, type, message) => {
   const running = simulate(options as SimulationOptions, () => {});
