@@ -41,8 +41,7 @@ export class MeshMonitor {
   }
 
   add(sample: NodeSample, nowMs: number): void {
-    if (!this.#monitors.has(sample.id)) this.#monitors.set(sample.id, new NodeMonitor());
-    this.#monitors.get(sample.id)!.add(sample, nowMs);
+    this.#monitors.getOrInsertComputed(sample.id, () => new NodeMonitor()).add(sample, nowMs);
   }
 
   /** Compares the replicas. Call it about once per second. */

@@ -158,12 +158,8 @@ class ModuleLogs {
     const { log, logDirectory } = this.#options;
     log(node, line);
     if (logDirectory === undefined) return;
-    let sink = this.#sinks.get(node);
-    if (sink === undefined) {
-      sink = fileSink(join(logDirectory, `${fileName(node)}.log`));
-      this.#sinks.set(node, sink);
-    }
-    sink.write(`${line}\n`);
+    const open = () => fileSink(join(logDirectory, `${fileName(node)}.log`));
+    this.#sinks.getOrInsertComputed(node, open).write(`${line}\n`);
   }
 
   close(): void {

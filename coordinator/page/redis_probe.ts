@@ -139,14 +139,11 @@ export class RedisProbe {
   }
 
   #queue({ prefix, name }: { readonly prefix: string; readonly name: string }): Queue {
-    let queue = this.#queues.get(name);
-    if (queue === undefined) {
+    return this.#queues.getOrInsertComputed(name, () => {
       // Without `skipMetasUpdate`, opening a queue would overwrite its limit on events.
-      queue = new Queue(name, { prefix, connection: this.#redis, skipMetasUpdate: true });
-      queue.on("error", () => {});
-      this.#queues.set(name, queue);
-    }
-    return queue;
+      const queue = new Queue(name, { prefix, connection: this.#redis, skipMetasUpdate: true });
+      return queue.on("error", () => {});
+    });
   }
 }
 

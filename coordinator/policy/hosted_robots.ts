@@ -84,18 +84,13 @@ export class HostedRobots<Process extends RobotProcess> {
 
   /** Returns a robot's record, creating it if necessary. */
   recordOf(robot: RobotId): HostedRobot<Process> {
-    let record = this.#records.get(robot);
-    if (record === undefined) {
-      record = {
-        robot,
-        state: "absent",
-        restartPolicy: new RestartPolicy(),
-        exitedAtMs: -Infinity,
-        downMs: 0,
-      };
-      this.#records.set(robot, record);
-    }
-    return record;
+    return this.#records.getOrInsertComputed(robot, () => ({
+      robot,
+      state: "absent",
+      restartPolicy: new RestartPolicy(),
+      exitedAtMs: -Infinity,
+      downMs: 0,
+    }));
   }
 
   /** The robot processes on this host, in start order. */

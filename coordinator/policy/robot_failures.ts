@@ -93,8 +93,6 @@ export class RobotFailures {
 
   #historyOf(robot: RobotId, kind: RobotFailureKind): FailureHistory {
     const histories = this.#histories[kind];
-    const history = histories.get(robot) ?? { timesMs: [], blameMs: 0, blamedUntilMs: -Infinity };
-    histories.set(robot, history);
-    return history;
+    return histories.getOrInsert(robot, { timesMs: [], blameMs: 0, blamedUntilMs: -Infinity });
   }
 }

@@ -121,12 +121,9 @@ export class AutoSession extends BaseSession {
 
   /** Returns the session for a strategy other than `auto`, creating it on first use. */
   #sessionOf(name: StrategyName): SyncSession {
-    const code = STRATEGY_CODES[name];
-    const existing = this.#sessions.get(code);
-    if (existing !== undefined) return existing;
-    const strategy = this.#strategies.find((candidate) => candidate.name === name)!;
-    const session = strategy.createSession(this.state, this.limits);
-    this.#sessions.set(code, session);
-    return session;
+    return this.#sessions.getOrInsertComputed(STRATEGY_CODES[name], () => {
+      const strategy = this.#strategies.find((candidate) => candidate.name === name)!;
+      return strategy.createSession(this.state, this.limits);
+    });
   }
 }

@@ -27,7 +27,7 @@ import {
 import { KeyIndex } from "./key_index.ts";
 import { KeyTable } from "./key_table.ts";
 import { ITEMS_PER_STEP, Pacer } from "./pacer.ts";
-import { addRemoval, type AppliedSection, type Removals, Tombstones } from "./tombstones.ts";
+import { type AppliedSection, type Removals, Tombstones } from "./tombstones.ts";
 import { findGaps, mergeRanges, rangesInclude, WriterEntries } from "./writer_entries.ts";
 
 /** Typical encoded size of an entry without its key and value. */
@@ -330,7 +330,7 @@ export class DotStore {
     // Other replicas cannot have an uncommitted entry, so its removal need not be replicated.
     if (seq > this.context.get(writer)) this.#uncommittedBytes -= estimateBytes(entry);
     else {
-      addRemoval(this.#uncommittedRemovals, writer, [seq, seq]);
+      this.#uncommittedRemovals.getOrInsert(writer, []).push([seq, seq]);
       this.#uncommittedBytes += REMOVAL_BYTES;
     }
     return true;

@@ -36,13 +36,6 @@ interface Batch {
   readonly rangeCount: number;
 }
 
-/** Adds a range to `removals`. */
-export function addRemoval(removals: Removals, writer: string, range: SeqRange): void {
-  const ranges = removals.get(writer);
-  if (ranges === undefined) removals.set(writer, [range]);
-  else ranges.push(range);
-}
-
 export class Tombstones {
   /** Oldest first. */
   readonly #batches: Batch[] = [];
@@ -101,7 +94,7 @@ export class Tombstones {
     for (const { cause, removed } of this.#batches) {
       if (cause.every(([writer, seq]) => seq <= versionOf(context, writer))) continue;
       for (const [writer, ranges] of removed)
-        for (const range of ranges) addRemoval(missed, writer, range);
+        for (const range of ranges) missed.getOrInsert(writer, []).push(range);
     }
     return missed;
   }

@@ -306,9 +306,7 @@ export class InitialSync {
   }
 
   #progressOf(peer: string): PeerProgress {
-    const progress = this.#progress.get(peer) ?? { pulls: 0 };
-    this.#progress.set(peer, progress);
-    return progress;
+    return this.#progress.getOrInsert(peer, { pulls: 0 });
   }
 
   #complete(): void {

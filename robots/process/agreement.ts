@@ -21,8 +21,7 @@ export class AgreementChecksum {
     const successors = Int32Array.from(labels.keys());
     const firsts = new Map<number, number>();
     for (const [robot, label] of labels.entries()) {
-      const first = firsts.get(label) ?? robot;
-      firsts.set(label, first);
+      const first = firsts.getOrInsert(label, robot);
       successors[robot] = successors[first]!;
       successors[first] = robot;
     }

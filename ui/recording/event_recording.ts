@@ -389,12 +389,10 @@ export class EventRecording {
   }
 
   #writeRobot({ atMs, robot, condition, known, histogram, generation }: RobotRecord): void {
-    let slot = this.#slotByName.get(robot);
-    if (slot === undefined) {
-      slot = this.names.push(robot) - 1;
-      this.#slotByName.set(robot, slot);
+    const slot = this.#slotByName.getOrInsertComputed(robot, () => {
       this.#robots.push({ condition: "up", ...NO_PROGRESS });
-    }
+      return this.names.push(robot) - 1;
+    });
     const state = this.#robots[slot]!;
     // The death of a process can be noticed after its successor has started.
     if (generation > 0 && generation < (state.generation ?? 0)) return;

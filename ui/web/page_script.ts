@@ -21,14 +21,10 @@ const scripts = new Map<string, Promise<string>>();
  * result is cached until the process exits.
  */
 export function loadPageScript(entry: URL): Promise<string> {
-  const path = fileURLToPath(entry);
-  let script = scripts.get(path);
-  if (script === undefined) {
+  return scripts.getOrInsertComputed(fileURLToPath(entry), (path) => {
     const prebuilt = prebuiltPath(path);
-    script = existsSync(prebuilt) ? readFile(prebuilt, "utf8") : cachedScript(path);
-    scripts.set(path, script);
-  }
-  return script;
+    return existsSync(prebuilt) ? readFile(prebuilt, "utf8") : cachedScript(path);
+  });
 }
 
 /** Bundles an entry module, unless the cache directory has a bundle of the same sources. */

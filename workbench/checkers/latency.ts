@@ -42,9 +42,8 @@ export function latencies(history: readonly HistoryEvent[]): Latencies[] {
   for (const { f, type, invokedNs, completedNs } of operationsOf(history)) {
     if (completedNs === Infinity) continue;
     const name = stringifyJson([f, type]);
-    const group = groups.get(name) ?? { f, type, ms: [] };
+    const group = groups.getOrInsert(name, { f, type, ms: [] });
     group.ms.push((completedNs - invokedNs) / NANOSECONDS_PER_MS);
-    groups.set(name, group);
   }
   return [...groups.values()].map(({ f, type, ms }) => ({
     f,

@@ -33,9 +33,7 @@ export function stats(history: readonly HistoryEvent[], exempt: readonly string[
   const tallies = new Map<string, Tally>();
   for (const { f, type } of history) {
     if (type === "invoke") continue;
-    const tally = tallies.get(f) ?? { ok: 0, fail: 0, info: 0 };
-    tallies.set(f, tally);
-    tally[type] += 1;
+    tallies.getOrInsert(f, { ok: 0, fail: 0, info: 0 })[type] += 1;
   }
   const all: Tally = { ok: 0, fail: 0, info: 0 };
   for (const { ok, fail, info } of tallies.values()) {

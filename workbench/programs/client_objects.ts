@@ -18,8 +18,7 @@ export function bindToClient<T>(client: ProgramProcess, value: T): T {
   }
   if (!hasMethods(value, new Set())) return value;
   const proxies = client.local(createProxies);
-  if (!proxies.has(value)) proxies.set(value, createProxy(client, value));
-  return proxies.get(value) as T;
+  return proxies.getOrInsertComputed(value, () => createProxy(client, value)) as T;
 }
 
 function createProxies(): WeakMap<object, object> {

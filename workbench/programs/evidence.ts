@@ -138,9 +138,7 @@ export class EvidenceRecorder {
 
   /** Returns the counts, which the caller updates, of a host's HTTP requests. */
   requestsOf(host: string): Mutable<RequestCounts> {
-    if (!this.#requests.has(host))
-      this.#requests.set(host, { succeeded: 0, failed: 0, indeterminate: 0 });
-    return this.#requests.get(host)!;
+    return this.#requests.getOrInsert(host, { succeeded: 0, failed: 0, indeterminate: 0 });
   }
 
   /** Returns whether a host has had nothing but failed connections, timeouts and error replies. */

@@ -141,7 +141,5 @@ function latestEvents(authors: Authors): ChatEvent[] {
 }
 
 function getOrCreateAuthor(authors: Authors, name: string): Author {
-  const author = authors.get(name) ?? { events: [], claims: new Map<string, number>() };
-  authors.set(name, author);
-  return author;
+  return authors.getOrInsertComputed(name, () => ({ events: [], claims: new Map() }));
 }

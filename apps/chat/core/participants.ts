@@ -23,9 +23,7 @@ export type Participants = Map<string, Participant>;
 export const participants: Projection<Participants> = {
   create: () => new Map(),
   add(all, event) {
-    const id = nodeOf(event.author);
-    const known = all.get(id) ?? { names: [], last: event };
-    all.set(id, known);
+    const known = all.getOrInsert(nodeOf(event.author), { names: [], last: event });
     if (compareEvents(event, known.last) > 0) known.last = event;
     if ("name" in event) insert(known.names, event, compareEvents);
   },

@@ -57,9 +57,7 @@ export class KeyLogs {
   put(key: string, offset: number, message: unknown): void {
     const end = this.end(key);
     if (offset < end) throw new RangeError(`offset must be at least ${end}, got ${offset}`);
-    const log = this.#logs.get(key);
-    if (log === undefined) this.#logs.set(key, [[offset, message]]);
-    else log.push([offset, message]);
+    this.#logs.getOrInsert(key, []).push([offset, message]);
   }
 
   /** Returns the key's highest offset plus one, or 0 for an empty log. */

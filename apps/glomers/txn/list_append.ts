@@ -23,10 +23,7 @@ export class Lists implements ServiceMachine {
     const txn = (operation as readonly ListStep[]).map((step): ListStep => {
       const [f, key, value] = step;
       if (f === "r") return this.#read(key);
-      const name = stringifyJson(key);
-      const list = this.#lists.get(name);
-      if (list === undefined) this.#lists.set(name, [value]);
-      else list.push(value);
+      this.#lists.getOrInsert(stringifyJson(key), []).push(value);
       return step;
     });
     return { type: "txn_ok", txn };

@@ -65,11 +65,10 @@ export class Incoming {
 
   #reassemble({ kind, seq, index, count, content }: NumberedSegment): void {
     const start = seq - index;
-    let partial = this.#partials.get(start);
-    if (partial === undefined) {
-      partial = { parts: Array.from({ length: count }), missing: count };
-      this.#partials.set(start, partial);
-    }
+    const partial = this.#partials.getOrInsertComputed(start, () => ({
+      parts: Array.from({ length: count }),
+      missing: count,
+    }));
     // Only a misbehaving peer sends inconsistent fragment counts or overlapping fragments.
     if (partial.parts.length !== count || partial.parts[index] !== undefined) return;
     partial.parts[index] = content;

@@ -130,9 +130,7 @@ export class Messages {
   }
 
   #copy(message: number, fromS: number): void {
-    const copies = this.#copies.get(message);
-    if (copies === undefined) this.#copies.set(message, [fromS]);
-    else copies.push(fromS);
+    this.#copies.getOrInsert(message, []).push(fromS);
   }
 
   /**

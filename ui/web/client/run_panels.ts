@@ -45,9 +45,7 @@ export class SecretPanel {
   }
 
   add(record: KnownWordsRecord): void {
-    const records = this.#records.get(record.node) ?? [];
-    this.#records.set(record.node, records);
-    records.push(record);
+    this.#records.getOrInsert(record.node, []).push(record);
     if (record.isWinner) this.#winner = record;
   }
 

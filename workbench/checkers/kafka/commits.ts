@@ -42,11 +42,12 @@ interface KeyCommits {
  */
 export function checkCommits(operations: readonly LogOperation[], findings: LogFindings): void {
   const keys = new Map<string, KeyCommits>();
-  const stateOf = (key: string): KeyCommits => {
-    if (!keys.has(key))
-      keys.set(key, { spans: new Map(), acknowledged: undefined, lastListed: new Map() });
-    return keys.get(key)!;
-  };
+  const stateOf = (key: string): KeyCommits =>
+    keys.getOrInsertComputed(key, () => ({
+      spans: new Map(),
+      acknowledged: undefined,
+      lastListed: new Map(),
+    }));
   const floorsAtInvocation = new Map<LogOperation, Map<string, Floor | undefined>>();
   const events = operations
     .filter(({ type, committed, listed }) => type !== "fail" && (committed ?? listed) !== undefined)

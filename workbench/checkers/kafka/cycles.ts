@@ -41,8 +41,7 @@ export function checkCycles(
               operations: [reader.at, writer.at],
               values: [value],
             }));
-        if (!readers.has(writer)) readers.set(writer, []);
-        readers.get(writer)!.push(reader);
+        readers.getOrInsert(writer, []).push(reader);
       }
   if (mode === "strict") checkIndirectReads(readers, findings);
   const cycle = findCycle(new Map([...readers].filter(([writer]) => isMixed(writer))));

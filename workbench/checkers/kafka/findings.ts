@@ -43,10 +43,9 @@ export class LogFindings {
    * expensive, so it is not called once enough examples have been collected.
    */
   add(name: string, finding: () => LogFinding): void {
-    const anomaly = this.#all.get(name) ?? { count: 0, shown: [] };
+    const anomaly = this.#all.getOrInsert(name, { count: 0, shown: [] });
     anomaly.count++;
     if (anomaly.shown.length < LOG_FINDINGS_SHOWN_MAX) anomaly.shown.push(finding());
-    this.#all.set(name, anomaly);
   }
 
   /** All anomalies, sorted by name. */

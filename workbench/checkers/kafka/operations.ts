@@ -126,7 +126,7 @@ function parseMicroOps(f: string, value: Json, at: number): Parts {
     if (!isList(step)) throw invalidHistory(at, "an array for each micro-operation");
     const [kind, subject, message] = step;
     if (kind === "send" && typeof subject === "string" && message !== undefined) {
-      put(sent, subject, [parseRecord(message, at)]);
+      sent.getOrInsert(subject, []).push(parseRecord(message, at));
     } else if (kind === "poll") {
       if (subject === undefined || subject === null) continue;
       if (!isRecord(subject)) throw invalidHistory(at, "an object of messages by key");
@@ -136,7 +136,8 @@ function parseMicroOps(f: string, value: Json, at: number): Parts {
           if (!isList(pair)) throw invalidHistory(at, "[offset, message] pairs");
           return parseRecord(pair, at);
         });
-        put(polled, key, records);
+        const all = polled.getOrInsert(key, []);
+        for (const record of records) all.push(record);
       }
     } else {
       throw invalidHistory(at, "send or poll micro-operations");
@@ -148,16 +149,6 @@ function parseMicroOps(f: string, value: Json, at: number): Parts {
     sent: f === "poll" ? NO_MESSAGES : sent,
     polled: f === "send" ? NO_MESSAGES : polled,
   };
-}
-
-function put(
-  into: Map<string, KafkaRecord[]>,
-  key: string,
-  messages: readonly KafkaRecord[],
-): void {
-  const all = into.get(key);
-  if (all === undefined) into.set(key, [...messages]);
-  else for (const message of messages) all.push(message);
 }
 
 /** Parses an `[offset, message]` pair, or a bare message whose offset is unknown. */

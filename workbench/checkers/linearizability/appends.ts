@@ -46,8 +46,7 @@ export function appendAccesses(
     valueOf.set(text, last.value);
     for (let part = last; part.previous !== undefined && !part.isLinked; part = part.previous) {
       part.isLinked = true;
-      const link = links.get(part.value) ?? { previous: part.previous.value, get };
-      links.set(part.value, link);
+      const link = links.getOrInsert(part.value, { previous: part.previous.value, get });
       if (link.previous !== part.previous.value)
         return repeatedAppend(operations[part.value - 1]!, link.get, get);
     }

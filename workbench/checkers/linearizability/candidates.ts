@@ -5,7 +5,6 @@
  *
  * @module
  */
-import { listAt } from "./feasibility.ts";
 import { ANY, type RegisterMachine } from "./model.ts";
 import { type IndeterminateOperations, NONE_USED } from "./indeterminate.ts";
 
@@ -20,7 +19,7 @@ export class Candidates {
     this.#machine = machine;
     this.#indeterminate = indeterminate;
     for (const [kind, action] of indeterminate.actions.entries()) {
-      listAt(this.#byResultingState, machine.resultingState(action)).push(kind);
+      this.#byResultingState.getOrInsert(machine.resultingState(action), []).push(kind);
     }
   }
 

@@ -28,7 +28,7 @@ export function enablingActions(
     const effect = machine.effectOf(action);
     if (effect === "overwrite") take(action);
     else if (effect === "update")
-      listAt(updatesByState, machine.requiredState(action)).push(action);
+      updatesByState.getOrInsert(machine.requiredState(action), []).push(action);
   }
   for (const state of reached) for (const action of updatesByState.get(state) ?? []) take(action);
   return enabling;
@@ -62,13 +62,4 @@ export function isInfeasible(
   return !candidates.some(
     ({ action, completedAt }) => completedAt > lastAt && enabling.has(action),
   );
-}
-
-/** Returns the list for `key`, creating it if needed. */
-export function listAt<Key>(lists: Map<Key, number[]>, key: Key): number[] {
-  const known = lists.get(key);
-  if (known !== undefined) return known;
-  const list: number[] = [];
-  lists.set(key, list);
-  return list;
 }

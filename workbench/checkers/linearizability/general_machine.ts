@@ -114,11 +114,10 @@ export class GeneralMachine implements Machine {
   actionOf(operation: Operation): number | undefined {
     const action = this.#model.actionOf(operation);
     if (action === undefined) return undefined;
-    const known = this.#actionNumbers.get(action.identity);
-    if (known !== undefined) return known;
-    this.#actionNumbers.set(action.identity, this.#actions.length);
-    this.#transitions.push([]);
-    return this.#actions.push(action) - 1;
+    return this.#actionNumbers.getOrInsertComputed(action.identity, () => {
+      this.#transitions.push([]);
+      return this.#actions.push(action) - 1;
+    });
   }
 
   step(state: number, action: number): number {

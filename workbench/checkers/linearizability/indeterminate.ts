@@ -35,12 +35,7 @@ export class IndeterminateOperations {
 
   /** @param operations The indeterminate operations, in invocation order. */
   constructor(operations: Iterable<IndeterminateOperation>) {
-    const kinds = new Map<number, IndeterminateOperation[]>();
-    for (const operation of operations) {
-      const known = kinds.get(operation.action);
-      if (known === undefined) kinds.set(operation.action, [operation]);
-      else known.push(operation);
-    }
+    const kinds = Map.groupBy(operations, ({ action }) => action);
     this.actions = [...kinds.keys()];
     this.#operations = [...kinds.values()];
   }

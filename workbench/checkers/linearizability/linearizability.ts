@@ -185,9 +185,8 @@ function partitionsOf(
   for (const operation of operations) {
     const key = keyOf(operation);
     const identity = key === undefined ? key : identityOf(key);
-    const partition = partitions.get(identity);
-    if (partition !== undefined) partition.operations.push(operation);
-    else partitions.set(identity, { key: key ?? null, operations: [operation] });
+    const partition = partitions.getOrInsert(identity, { key: key ?? null, operations: [] });
+    partition.operations.push(operation);
   }
   return [...partitions.values()];
 }

@@ -111,12 +111,11 @@ export class RegisterMachine implements Machine {
     const leaves = this.#stateOf(transition.leaves);
     // A transition that excludes a state is read-only and requires no state.
     const key = excludes === ANY ? (needs - ANY) * STATES_MAX + (leaves - ANY) : ANY - excludes;
-    const known = this.#actionNumbers.get(key);
-    if (known !== undefined) return known;
-    this.#actionNumbers.set(key, this.#needs.length);
-    this.#needs.push(needs);
-    this.#excludes.push(excludes);
-    return this.#leaves.push(leaves) - 1;
+    return this.#actionNumbers.getOrInsertComputed(key, () => {
+      this.#needs.push(needs);
+      this.#excludes.push(excludes);
+      return this.#leaves.push(leaves) - 1;
+    });
   }
 
   /** Returns the state after `action`, or {@linkcode IMPOSSIBLE}. */
@@ -130,9 +129,6 @@ export class RegisterMachine implements Machine {
   #stateOf(state: Json | undefined): number {
     if (state === undefined) return ANY;
     const key = state === null ? "null" : identityOf(state);
-    const known = this.#stateNumbers.get(key);
-    if (known !== undefined) return known;
-    this.#stateNumbers.set(key, this.#states.length);
-    return this.#states.push(state) - 1;
+    return this.#stateNumbers.getOrInsertComputed(key, () => this.#states.push(state) - 1);
   }
 }

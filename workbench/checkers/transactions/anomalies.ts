@@ -78,11 +78,7 @@ export function invert(
 ): ReadonlyMap<string, readonly string[]> {
   const inverse = new Map<string, string[]>();
   for (const [from, targets] of Object.entries(edges)) {
-    for (const to of targets) {
-      const sources = inverse.get(to) ?? [];
-      sources.push(from);
-      inverse.set(to, sources);
-    }
+    for (const to of targets) inverse.getOrInsert(to, []).push(from);
   }
   return inverse;
 }

@@ -74,7 +74,7 @@ export function committedHistory(
     for (let m = start[id]!; m < start[id + 1]!; m++) {
       const at = key[m]!;
       const own = written.get(at);
-      if (writes[m] === 1) addTo(written, at, version[m]!);
+      if (writes[m] === 1) written.getOrInsert(at, []).push(version[m]!);
       if (writes[m] === 1 || outcome[id] !== OK || (!isList && own !== undefined)) continue;
       const value = isList ? (lists[m] ?? []) : versions.values[version[m]!]!;
       const elements = isList ? (lists[m] ?? []) : value === null ? [] : [value];
@@ -126,27 +126,18 @@ export function restrict(history: CommittedHistory, members: readonly number[]):
 /** Indexes a history by key. */
 export function usageByKey({ isList, transactions }: CommittedHistory): Map<number, KeyUsage> {
   const usages = new Map<number, KeyUsage>();
-  const usageOf = (key: number): KeyUsage => {
-    if (!usages.has(key)) usages.set(key, { writers: [], readers: new Map(), revealed: [] });
-    return usages.get(key)!;
-  };
+  const usageOf = (key: number): KeyUsage =>
+    usages.getOrInsertComputed(key, () => ({ writers: [], readers: new Map(), revealed: [] }));
   for (const [t, { reads, writes }] of transactions.entries()) {
     for (const key of writes.keys()) usageOf(key).writers.push(t);
     for (const { key, sources, endsWithOwn } of reads) {
       const usage = usageOf(key);
-      addTo(usage.readers, sources.at(-1) ?? NO_INDEX, t);
+      usage.readers.getOrInsert(sources.at(-1) ?? NO_INDEX, []).push(t);
       const revealed = endsWithOwn ? [...sources, t] : sources;
       if (isList && revealed.length > usage.revealed.length) usage.revealed = revealed;
     }
   }
   return usages;
-}
-
-/** Appends `item` to the array that `groups` holds for `key`. */
-export function addTo<Key, Item>(groups: Map<Key, Item[]>, key: Key, item: Item): void {
-  const group = groups.get(key);
-  if (group === undefined) groups.set(key, [item]);
-  else group.push(item);
 }
 
 interface ListRead {

@@ -8,7 +8,7 @@
 import type { Verdict } from "../history.ts";
 import { type Budget, shrink } from "../shrink.ts";
 import { STEP_LIMIT_ADVICE } from "../search_limits.ts";
-import { addTo, type CommittedHistory, committedHistory, restrict } from "./committed.ts";
+import { type CommittedHistory, committedHistory, restrict } from "./committed.ts";
 import { explainStep } from "./explain.ts";
 import type { AnomalyFindings, CycleStep } from "./findings.ts";
 import { forcedCycle } from "./forced_cycle.ts";
@@ -139,9 +139,7 @@ function independentGroups({ transactions }: CommittedHistory, level: IsolationL
       else firstUser.set(shared, t);
     }
   }
-  const groups = new Map<number, number[]>();
-  for (const t of transactions.keys()) addTo(groups, rootOf(t), t);
-  return [...groups.values()];
+  return [...Map.groupBy(transactions.keys(), (t) => rootOf(t)).values()];
 }
 
 /** Reduces a history without a commit order to the transactions that prevent one. */

@@ -5,7 +5,6 @@
  * @module
  */
 import type { Json } from "../history.ts";
-import { addTo } from "./committed.ts";
 import type { AnomalyDraft } from "./findings.ts";
 import { identity, type Transactions } from "./transactions.ts";
 
@@ -61,7 +60,7 @@ export class ListWitnesses {
       for (let reader = 0; reader < count; reader++) {
         for (let m = start[reader]!; m < start[reader + 1]!; m++) {
           const list = lists[m];
-          if (list) addTo(this.#reads, identity(keys[key[m]!]!), { reader, list });
+          if (list) this.#reads.getOrInsert(identity(keys[key[m]!]!), []).push({ reader, list });
         }
       }
       for (const reads of this.#reads.values()) reads.sort((a, b) => a.list.length - b.list.length);

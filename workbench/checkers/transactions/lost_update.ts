@@ -47,9 +47,7 @@ export function findLostUpdates(
         continue;
       }
       keyOf.set(state, name);
-      const all = updates.get(state) ?? [first];
-      all.push(t);
-      updates.set(state, all);
+      updates.getOrInsert(state, [first]).push(t);
     }
   }
   for (const [state, all] of updates) {

@@ -12,7 +12,7 @@
  * @module
  */
 import type { ProcessId, Verdict } from "../history.ts";
-import { addTo, type CommittedHistory, type KeyUsage, usageByKey } from "./committed.ts";
+import { type CommittedHistory, type KeyUsage, usageByKey } from "./committed.ts";
 import type { Budget } from "../shrink.ts";
 import type { IsolationLevel } from "./levels.ts";
 import { type OrderEdge, type OrderGraph, transactionGraph } from "./order_graph.ts";
@@ -157,7 +157,7 @@ class OrderSearch {
     for (const run of runs) {
       for (const [from, to] of this.#edgesOf([initial, run])) graph.link(from, to);
       for (const vertex of new Set([run.first, run.first + this.#startOffset, run.last, run.end]))
-        addTo(this.#affected, vertex, runs);
+        this.#affected.getOrInsert(vertex, []).push(runs);
     }
     this.#unverified.add(runs);
   }

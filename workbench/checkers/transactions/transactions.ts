@@ -62,14 +62,10 @@ export class VersionTable {
    */
   of(key: number, value: Json): number {
     const ofKey = (this.#byKey[key] ??= new Map());
-    const name = identity(value);
-    const known = ofKey.get(name);
-    if (known !== undefined) return known;
-    const version = this.values.length;
-    ofKey.set(name, version);
-    this.values.push(value);
-    this.keyOf.push(key);
-    return version;
+    return ofKey.getOrInsertComputed(identity(value), () => {
+      this.keyOf.push(key);
+      return this.values.push(value) - 1;
+    });
   }
 
   /**
@@ -130,12 +126,7 @@ export function transactionsOf(
       if (!isWrite && f !== "r")
         throw invalidHistory(operation, `micro-operation type must be "r" or "${writeName}"`);
       const name = identity(micro[1]!);
-      let number = keyNumbers.get(name);
-      if (number === undefined) {
-        number = keys.length;
-        keyNumbers.set(name, number);
-        keys.push(micro[1]!);
-      }
+      const number = keyNumbers.getOrInsertComputed(name, () => keys.push(micro[1]!) - 1);
       key[m] = number;
       writes[m] = isWrite ? 1 : 0;
       const isElement = isWrite || (ok && writeName === "w");

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { addTo, type CommittedHistory, type KeyUsage, usageByKey } from "./committed.ts";
+import { type CommittedHistory, type KeyUsage, usageByKey } from "./committed.ts";
 import type { IsolationLevel } from "./levels.ts";
 import { type OrderGraph, transactionGraph } from "./order_graph.ts";
 import { NO_INDEX } from "./transactions.ts";
@@ -92,7 +92,7 @@ function causalConstraints(
   let end = 0;
   for (const [source, readers] of usage.readers) {
     for (const reader of readers) {
-      addTo(sourcesOf, reader, source);
+      sourcesOf.getOrInsert(reader, []).push(source);
       end = Math.max(end, position[reader]! + 1);
     }
   }

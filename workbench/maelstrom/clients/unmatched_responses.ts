@@ -62,8 +62,7 @@ export class UnmatchedResponses {
    * @param isMisaddressed Whether the response may have been intended for another receiver.
    */
   record(node: string, message: Message, atNs: number, isMisaddressed: boolean): void {
-    let entries = this.#byNode.get(node);
-    if (entries === undefined) this.#byNode.set(node, (entries = []));
+    const entries = this.#byNode.getOrInsert(node, []);
     if (entries.push({ message, atNs, isMisaddressed }) > RETAINED_MAX) entries.shift();
   }
 

@@ -119,11 +119,7 @@ export class Network {
     this.#partitionKind = isOneWay ? "one-way" : "partition";
     this.#cuts = cuts;
     this.#blocked = new Map();
-    for (const [from, to] of cuts) {
-      const senders = this.#blocked.get(to);
-      if (senders === undefined) this.#blocked.set(to, new Set([from]));
-      else senders.add(from);
-    }
+    for (const [from, to] of cuts) this.#blocked.getOrInsertComputed(to, () => new Set()).add(from);
   }
 
   /**
@@ -249,12 +245,7 @@ export class Network {
 
   #link(src: string, dest: string): Link {
     const name = `${src} ${dest}`;
-    let link = this.#links.get(name);
-    if (link === undefined) {
-      link = { key: hash32(name), sent: 0 };
-      this.#links.set(name, link);
-    }
-    return link;
+    return this.#links.getOrInsertComputed(name, () => ({ key: hash32(name), sent: 0 }));
   }
 }
 

@@ -206,17 +206,12 @@ class ProcessHost implements NodeHost {
 
   #logOf(node: string): NodeLog {
     const { logDirectory, log } = this.#options;
-    let nodeLog = this.#logs.get(node);
-    if (nodeLog === undefined) {
-      nodeLog = new NodeLog({
-        ...(logDirectory === undefined
-          ? {}
-          : { file: join(logDirectory, `${fileName(node)}.log`) }),
-        ...(log === undefined ? {} : { line: (line: string) => log(node, line) }),
+    return this.#logs.getOrInsertComputed(node, () => {
+      return new NodeLog({
+        ...(logDirectory !== undefined && { file: join(logDirectory, `${fileName(node)}.log`) }),
+        ...(log !== undefined && { line: (line: string) => log(node, line) }),
       });
-      this.#logs.set(node, nodeLog);
-    }
-    return nodeLog;
+    });
   }
 }
 

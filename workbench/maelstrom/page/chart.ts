@@ -66,9 +66,7 @@ export function latencyChart(
   // Draw at most one marker of each type per pixel to limit the size of the SVG.
   const groups = new Map<string, { f: string; type: string; spots: Set<string> }>();
   for (const { f, type, atS, ms } of dots) {
-    const name = `${f} ${type}`;
-    let group = groups.get(name);
-    if (group === undefined) groups.set(name, (group = { f, type, spots: new Set() }));
+    const group = groups.getOrInsertComputed(`${f} ${type}`, () => ({ f, type, spots: new Set() }));
     group.spots.add(`M${Math.round(xOf(atS, endS))} ${Math.round(y.toY(ms))}`);
   }
   const markOf = (f: string): string =>

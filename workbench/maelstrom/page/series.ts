@@ -36,9 +36,7 @@ export function rates(operations: readonly Operation[], endS: number): SeriesLin
   const counts = new Map<string, number[]>();
   for (const { f, type, completedNs } of operations) {
     if (!Number.isFinite(completedNs)) continue;
-    const name = `${f} ${type}`;
-    let bins = counts.get(name);
-    if (bins === undefined) counts.set(name, (bins = Array.from({ length: windows }, () => 0)));
+    const bins = counts.getOrInsertComputed(`${f} ${type}`, () => Array<number>(windows).fill(0));
     const at = Math.min(windows - 1, Math.floor(completedNs / 1e9 / width));
     bins[at] = bins[at]! + 1;
   }
@@ -55,9 +53,7 @@ export function latencyQuantiles(operations: readonly Operation[], endS: number)
   for (const { type, invokedNs, completedNs } of operations) {
     if (type !== "ok") continue;
     const at = Math.floor(invokedNs / 1e9 / width);
-    const latencies = windows.get(at);
-    if (latencies === undefined) windows.set(at, [(completedNs - invokedNs) / 1e6]);
-    else latencies.push((completedNs - invokedNs) / 1e6);
+    windows.getOrInsert(at, []).push((completedNs - invokedNs) / 1e6);
   }
   const sorted = [...windows].sort(([a], [b]) => a - b);
   const points = sorted.map(([at, latencies]) => ({
@@ -80,10 +76,7 @@ export interface OperationStats {
 export function statsByOperation(operations: readonly Operation[]): OperationStats[] {
   const byF = new Map<string, { counts: Record<CompletionType, number>; latencies: number[] }>();
   for (const { f, type, invokedNs, completedNs } of operations) {
-    let stats = byF.get(f);
-    if (stats === undefined) {
-      byF.set(f, (stats = { counts: { ok: 0, fail: 0, info: 0 }, latencies: [] }));
-    }
+    const stats = byF.getOrInsert(f, { counts: { ok: 0, fail: 0, info: 0 }, latencies: [] });
     stats.counts[type]++;
     if (type === "ok") stats.latencies.push((completedNs - invokedNs) / 1e6);
   }

@@ -173,15 +173,12 @@ function trace(events: readonly CarrierEvent[], excluded: ReadonlySet<string>): 
     const senderHasValue = isClient(src) || learned.has(src);
     if (!senderHasValue) return { excluded: candidates };
     if (event === "received") {
-      const before = learned.get(dest);
-      if (before === undefined)
-        learned.set(dest, { node: dest, from: src, atNs, arrivalsNs: [atNs] });
-      else before.arrivalsNs.push(atNs);
+      const first = learned.getOrInsert(dest, { node: dest, from: src, atNs, arrivalsNs: [] });
+      first.arrivalsNs.push(atNs);
     }
     if (isClient(src)) continue;
     const name = stringifyJson([src, dest]);
-    const traffic = legs.get(name) ?? { from: src, to: dest, sent: 0, received: 0, lost: [] };
-    legs.set(name, traffic);
+    const traffic = legs.getOrInsert(name, { from: src, to: dest, sent: 0, received: 0, lost: [] });
     if (event === "received") traffic.received += 1;
     else if (event !== "lost") traffic.sent += 1;
     else if (reason !== undefined) recordLoss(traffic.lost, reason, atNs);

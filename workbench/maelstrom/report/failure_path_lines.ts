@@ -54,8 +54,7 @@ export function pathLines(context: PathContext): string[] {
 function forwardingLines({ learned }: ValuePath): string[] {
   const bySender = new Map<string, string[]>();
   for (const { node, from, atNs } of learned)
-    if (!isClient(from))
-      bySender.set(from, [...(bySender.get(from) ?? []), `${node} (${formatTimestamp(atNs)})`]);
+    if (!isClient(from)) bySender.getOrInsert(from, []).push(`${node} (${formatTimestamp(atNs)})`);
   const lines = [...bySender].map(
     ([from, nodes]) => `${from} forwarded it to ${formatList(nodes)}`,
   );

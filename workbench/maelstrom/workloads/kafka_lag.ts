@@ -61,8 +61,7 @@ function watermarksOf(history: readonly HistoryEvent[]): ReadonlyMap<string, rea
   for (const event of history) {
     const { sent, polled } = observedOffsets(event);
     for (const [key, offset] of [...sent, ...polled]) {
-      const entries = watermarks.get(key) ?? [];
-      watermarks.set(key, entries);
+      const entries = watermarks.getOrInsert(key, []);
       if (offset > (entries.at(-1)?.offset ?? -1))
         entries.push({ offset, atNs: event.timeNs ?? 0 });
     }

@@ -199,8 +199,7 @@ export class ProgramProcess {
 
   /** Returns this process's instance of some state, which `create` builds on first use. */
   local<T>(create: (process: ProgramProcess) => T): T {
-    if (!this.#locals.has(create)) this.#locals.set(create, create(this));
-    return this.#locals.get(create) as T;
+    return this.#locals.getOrInsertComputed(create, () => create(this)) as T;
   }
 
   /**

@@ -216,8 +216,7 @@ function packageType(directory: string): string | undefined {
 }
 
 function remember<T>(key: string, compute: () => T): T {
-  if (!ANSWERS.has(key)) ANSWERS.set(key, outside(compute));
-  return ANSWERS.get(key) as T;
+  return ANSWERS.getOrInsertComputed(key, () => outside(compute)) as T;
 }
 
 function refuseSharedModule(call: string, specifier: string): void {

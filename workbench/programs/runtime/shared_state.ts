@@ -210,8 +210,7 @@ class Views {
   }
 
   of(real: object, label: string): object {
-    if (!this.#views.has(real)) this.#views.set(real, this.#create(real, label));
-    return this.#views.get(real)!;
+    return this.#views.getOrInsertComputed(real, () => this.#create(real, label));
   }
 
   #create(real: object, label: string): object {
