@@ -55,6 +55,15 @@ export function parseJson(text: string): unknown {
   return hasLongNumber(text) ? JSON.parse(text, reviveBigInt) : JSON.parse(text);
 }
 
+/** Parses JSON as {@linkcode parseJson} does, or returns `undefined` if it is malformed. */
+export function tryParseJson(text: string): unknown {
+  try {
+    return parseJson(text);
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * Like `JSON.stringify`, but serializes a `bigint` as an integer literal.
  *

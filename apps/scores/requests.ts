@@ -6,7 +6,7 @@
 import type { Context } from "hono";
 import { ByteWriter } from "../../lib/bytes.ts";
 import { formatThousands, quote } from "../../lib/format.ts";
-import { isObject, parseJson } from "../../lib/json.ts";
+import { isObject, tryParseJson } from "../../lib/json.ts";
 import { type Json, valueSizeBytes } from "../../mesh/mod.ts";
 import { isPlayerId } from "./core/player.ts";
 
@@ -139,15 +139,6 @@ function bytesOf(metadata: Json): number {
   } catch (error) {
     // Encoding fails for non-finite numbers such as 1e999.
     throw new HttpError(400, (error as Error).message);
-  }
-}
-
-/** Parses JSON, or returns `undefined` if it is malformed. */
-export function tryParseJson(text: string): unknown {
-  try {
-    return parseJson(text);
-  } catch {
-    return undefined;
   }
 }
 

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Context } from "hono";
-import { isObject } from "../../lib/json.ts";
+import { isObject, tryParseJson } from "../../lib/json.ts";
 import {
   checkEncoding,
   coerceInteger,
@@ -14,7 +14,6 @@ import {
   parseScore,
   preview,
   readText,
-  tryParseJson,
 } from "./requests.ts";
 
 /** Maximum body size. The longest player id takes 1,536 bytes when fully escaped. */

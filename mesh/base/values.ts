@@ -12,7 +12,7 @@ import { isUint8Array } from "node:util/types";
 import { InvalidTypeError, InvalidValueError } from "../../lib/errors.ts";
 import { utf8 } from "../../lib/bytes.ts";
 import type { EntryValue } from "../dots/delta.ts";
-import { isObject, type Json, parseJson, stringifyJson } from "../../lib/json.ts";
+import { isObject, type Json, parseJson, stringifyJson, tryParseJson } from "../../lib/json.ts";
 import { checkOptionNames } from "../../lib/options.ts";
 
 export type { Json };
@@ -257,12 +257,8 @@ export function checkKey(key: string): void {
 /** Decodes a stored value, or returns `undefined` if it is malformed. */
 export function decodeValue(value: EntryValue): Value | undefined {
   if (typeof value !== "string") return new Uint8Array(value);
-  try {
-    const parsed = parseJson(value);
-    return isWithinLimits(parsed) ? (parsed as Json) : undefined;
-  } catch {
-    return undefined;
-  }
+  const parsed = tryParseJson(value) as Json | undefined;
+  return isWithinLimits(parsed) ? parsed : undefined;
 }
 
 /** Checks parsed JSON for excessive nesting and for numbers that overflowed, such as `1e999`. */

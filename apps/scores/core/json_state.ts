@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { isObject, isInteger, parseJson, stringifyJson } from "../../../lib/json.ts";
+import { isObject, isInteger, stringifyJson, tryParseJson } from "../../../lib/json.ts";
 import type { Json } from "../../../mesh/mod.ts";
 import { digitsOf, isPlayerId, type Player, type TimedScore, timeOf } from "./player.ts";
 
@@ -117,10 +117,6 @@ function addEntry({ players, leftOut }: ParsedState, id: string, value: unknown)
 }
 
 function entriesOf(text: string): [string, unknown][] | undefined {
-  try {
-    const value = parseJson(text);
-    return isObject(value) ? Object.entries(value) : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = tryParseJson(text);
+  return isObject(value) ? Object.entries(value) : undefined;
 }

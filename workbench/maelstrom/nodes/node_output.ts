@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { isNumber, isObject, parseJson, stringifyJson } from "../../../lib/json.ts";
+import { isNumber, isObject, parseJson, stringifyJson, tryParseJson } from "../../../lib/json.ts";
 import type { Message } from "../../node/message.ts";
 import { printable } from "../../../ui/terminal/printable.ts";
 
@@ -40,7 +40,7 @@ export function readMessage(line: string): Message | string {
 export function messagesIn(output: string): Message[] {
   return output.split(/(?<=\})\s*(?=\{)/).flatMap((part) => {
     // Skip text that cannot be a message, which would make `readMessage` call this function again.
-    const message = isJson(part) ? readMessage(part) : "";
+    const message = tryParseJson(part) === undefined ? "" : readMessage(part);
     return typeof message === "string" ? [] : [message];
   });
 }
@@ -49,15 +49,6 @@ export function messagesIn(output: string): Message[] {
 export function printablePrefix(text: string, charactersMax: number = TEXT_CHARACTERS_MAX): string {
   if (text.length <= charactersMax) return printable(text);
   return `${printable(text.slice(0, charactersMax))}…`;
-}
-
-function isJson(text: string): boolean {
-  try {
-    parseJson(text);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 function formatValue(value: unknown): string {
