@@ -10,6 +10,9 @@ import type { FileSystem, OpenFile } from "../../lib/platform/file_system.ts";
 import { SimulatedDirectories, systemError } from "./simulated_directories.ts";
 import type { SimulatedFile } from "./simulated_file.ts";
 
+/** Upper bound of the uniformly distributed latency of an operation. */
+const LATENCY_MS_MAX = 2;
+
 /** File contents by absolute path. */
 export type DiskImage = ReadonlyMap<string, Uint8Array>;
 
@@ -19,12 +22,6 @@ interface SimulatedDiskOptions {
   readonly after?: Environment["after"];
   /** The clock that dates unsynced changes. Without it, they never age. */
   readonly nowMs?: Environment["nowMs"];
-  /**
-   * Upper bound of the uniformly distributed latency of an operation.
-   *
-   * @default 2
-   */
-  readonly latencyMsMax?: number;
 }
 
 /** Resources held by the process that is using the disk. */
@@ -182,10 +179,10 @@ export class SimulatedDisk {
 
   /** Runs `action` after the latency, unless `owner` has been killed by then. */
   async #schedule<T>(owner: Process, action: () => T): Promise<T> {
-    const { after, random, latencyMsMax = 2 } = this.#options;
+    const { after, random } = this.#options;
     await new Promise<void>((resolve) => {
       if (after === undefined) resolve();
-      else after(random() * latencyMsMax, resolve);
+      else after(random() * LATENCY_MS_MAX, resolve);
     });
     if (owner === this.#process) {
       this.#operationCount += 1;

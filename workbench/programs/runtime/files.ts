@@ -4,9 +4,6 @@
  *
  * @module
  */
-// On Node.js 22, this module saves functions of node:fs to quote a failed assertion. It must get
-// the real ones.
-import "node:assert";
 import { EventEmitter } from "node:events";
 import fs from "node:fs";
 import type { FileHandle } from "node:fs/promises";
