@@ -4,7 +4,7 @@
  * @module
  */
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -46,19 +46,16 @@ function run(tool: string, args: readonly string[]): void {
 }
 
 if (process.argv.includes("--check")) {
-  const directory = mkdtempSync(join(tmpdir(), "hearsay-proto-"));
-  try {
-    generate(directory);
-    const stale = outputs.filter(
-      (file) =>
-        !readFileSync(join(directory, file)).equals(readFileSync(join(root, "proto", "gen", file))),
-    );
-    if (stale.length > 0) {
-      console.error(`proto/gen is out of date (${stale.join(", ")}): run npm run proto`);
-      process.exitCode = 1;
-    }
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
+  using temporary = mkdtempDisposableSync(join(tmpdir(), "hearsay-proto-"));
+  const directory = temporary.path;
+  generate(directory);
+  const stale = outputs.filter(
+    (file) =>
+      !readFileSync(join(directory, file)).equals(readFileSync(join(root, "proto", "gen", file))),
+  );
+  if (stale.length > 0) {
+    console.error(`proto/gen is out of date (${stale.join(", ")}): run npm run proto`);
+    process.exitCode = 1;
   }
 } else {
   generate(join(root, "proto", "gen"));

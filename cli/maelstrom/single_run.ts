@@ -76,13 +76,9 @@ export async function withProgress(
 ): Promise<SingleRunResult> {
   const startedMs = performance.now();
   const showReal = (): void => show((performance.now() - startedMs) / 1000);
-  const timer = program === undefined ? setInterval(showReal, PROGRESS_MS) : undefined;
+  using _timer = program === undefined ? setInterval(showReal, PROGRESS_MS) : undefined;
   show(0);
-  try {
-    return await work((nowNs) => show(nowNs / NS_PER_S));
-  } finally {
-    clearInterval(timer);
-  }
+  return await work((nowNs) => show(nowNs / NS_PER_S));
 }
 
 export interface SaveOptions {

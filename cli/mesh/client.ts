@@ -139,23 +139,19 @@ function withData(
   action: (mesh: Mesh, signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
   return visit(operation, flags, async (options, signal) => {
-    const mesh = await Mesh.open(options);
-    try {
-      // Announce at once that this node is leaving, so that no member counts it as a copy of its data.
-      mesh.drain().catch(() => {});
-      const hasPeer = (): boolean => mesh.status().alive > 0;
-      await untilConnected(hasPeer, () => mesh.status().seeds, signal);
-      const waiting = await waitForData(mesh, () => signal.aborted);
-      if (waiting !== undefined) {
-        const problem = NOT_STARTED_REASONS.has(waiting.reason)
-          ? "the mesh has not started yet; the logs of its nodes say why"
-          : "the data did not arrive in time; a large mesh needs a longer --timeout";
-        throw new UserError(mesh.status().joinError ?? problem);
-      }
-      await action(mesh, signal);
-    } finally {
-      await mesh.close();
+    await using mesh = await Mesh.open(options);
+    // Announce at once that this node is leaving, so that no member counts it as a copy of its data.
+    mesh.drain().catch(() => {});
+    const hasPeer = (): boolean => mesh.status().alive > 0;
+    await untilConnected(hasPeer, () => mesh.status().seeds, signal);
+    const waiting = await waitForData(mesh, () => signal.aborted);
+    if (waiting !== undefined) {
+      const problem = NOT_STARTED_REASONS.has(waiting.reason)
+        ? "the mesh has not started yet; the logs of its nodes say why"
+        : "the data did not arrive in time; a large mesh needs a longer --timeout";
+      throw new UserError(mesh.status().joinError ?? problem);
     }
+    await action(mesh, signal);
   });
 }
 

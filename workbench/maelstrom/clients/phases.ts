@@ -47,8 +47,8 @@ abstract class BasePhase implements Phase {
   protected readonly clients: Clients;
   protected readonly source: OperationGenerator;
   readonly #onInvoke: (invocation: ScriptedInvocation) => void;
-  readonly finished: Promise<void>;
-  #settle: () => void = () => {};
+  readonly #completion = Promise.withResolvers<void>();
+  readonly finished: Promise<void> = this.#completion.promise;
   protected isEnding = false;
 
   constructor({ clock, clients, source, onInvoke }: PhaseOptions) {
@@ -56,9 +56,6 @@ abstract class BasePhase implements Phase {
     this.clients = clients;
     this.source = source;
     this.#onInvoke = onInvoke;
-    this.finished = new Promise((resolve) => {
-      this.#settle = resolve;
-    });
   }
 
   abstract onIdle(thread: number): void;
@@ -73,7 +70,7 @@ abstract class BasePhase implements Phase {
   }
 
   protected settleIfIdle(): void {
-    if (this.isEnding && this.clients.busy === 0) this.#settle();
+    if (this.isEnding && this.clients.busy === 0) this.#completion.resolve();
   }
 
   protected begin(thread: number, ask: Invocation): void {

@@ -133,35 +133,28 @@ async function sendFile(
   // O_NOFOLLOW guards against a symlink swapped in after the check. O_NONBLOCK avoids hanging on a
   // FIFO.
   const flags = constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) | (constants.O_NONBLOCK ?? 0);
-  const file = await open(real, flags).catch(() => undefined);
+  await using file = await open(real, flags).catch(() => undefined);
   if (file === undefined) return false;
-  try {
-    const { size, isFile, isDirectory } = await file.stat().then((found) => ({
-      size: found.size,
-      isFile: found.isFile(),
-      isDirectory: found.isDirectory(),
-    }));
-    if (isDirectory) {
-      const entries = await readdir(real, { withFileTypes: true });
-      const names = entries.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name));
-      sendHtml(request, response, 200, directoryPage(path, names.sort()));
-      return true;
-    }
-    if (!isFile) return false;
-    const isResults = path.length <= 3 && path.at(-1) === "results.html";
-    const type = isResults ? HTML : (CONTENT_TYPES[extname(real)] ?? TEXT);
-    response.writeHead(200, {
-      "Content-Type": type,
-      "Content-Length": size,
-      "Content-Security-Policy": isResults ? RESULTS_POLICY : FILE_POLICY,
-    });
-    if (request.method === "HEAD" || size === 0) response.end();
-    // Stop at Content-Length in case the file grows during the read.
-    else await pipeline(file.createReadStream({ end: size - 1, autoClose: false }), response);
+  const stats = await file.stat();
+  if (stats.isDirectory()) {
+    const entries = await readdir(real, { withFileTypes: true });
+    const names = entries.map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name));
+    sendHtml(request, response, 200, directoryPage(path, names.sort()));
     return true;
-  } finally {
-    await file.close();
   }
+  if (!stats.isFile()) return false;
+  const { size } = stats;
+  const isResults = path.length <= 3 && path.at(-1) === "results.html";
+  const type = isResults ? HTML : (CONTENT_TYPES[extname(real)] ?? TEXT);
+  response.writeHead(200, {
+    "Content-Type": type,
+    "Content-Length": size,
+    "Content-Security-Policy": isResults ? RESULTS_POLICY : FILE_POLICY,
+  });
+  if (request.method === "HEAD" || size === 0) response.end();
+  // Stop at Content-Length in case the file grows during the read.
+  else await pipeline(file.createReadStream({ end: size - 1, autoClose: false }), response);
+  return true;
 }
 
 function sendHtml(
