@@ -12,7 +12,14 @@ import { riblt } from "./riblt.ts";
 import type { Limits, Strategy, StrategyName } from "./strategy.ts";
 import type { Reconcilable } from "./reconcilable.ts";
 
-const CONCRETE_STRATEGIES: readonly Strategy[] = [fullState, digest, merkle, rangeBased, riblt];
+/** All strategies except `auto`, which lets the receiver choose one of these. */
+export const CONCRETE_STRATEGIES: readonly Strategy[] = [
+  fullState,
+  digest,
+  merkle,
+  rangeBased,
+  riblt,
+];
 
 /**
  * Creates a session that can respond to any strategy.
@@ -25,17 +32,4 @@ export function createAutoSession(
   opening: StrategyName,
 ): AutoSession {
   return new AutoSession(state, limits, CONCRETE_STRATEGIES, opening);
-}
-
-/** Strategy that sends a handshake and lets the receiver choose one of the other strategies. */
-const auto: Strategy = {
-  name: "auto",
-  createSession: (state, limits) => createAutoSession(state, limits, "auto"),
-};
-
-/** All strategies, `auto` first. */
-const STRATEGIES: readonly Strategy[] = [auto, ...CONCRETE_STRATEGIES];
-
-export function strategyOf(name: StrategyName): Strategy {
-  return STRATEGIES.find((strategy) => strategy.name === name)!;
 }

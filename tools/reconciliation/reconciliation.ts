@@ -6,7 +6,7 @@
  */
 import type { VersionVector } from "../../lib/version_vector.ts";
 import { Reconcilable } from "../../crdt/reconcile/reconcilable.ts";
-import { strategyOf } from "../../crdt/reconcile/strategies.ts";
+import { strategyOf } from "./strategy_of.ts";
 import type { Limits, SyncSession, StrategyName } from "../../crdt/reconcile/strategy.ts";
 import { ENTRIES, REQUEST } from "../../crdt/reconcile/entry_transfer.ts";
 import { NumberedEntries } from "./numbered_entries.ts";

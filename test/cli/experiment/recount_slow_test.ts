@@ -3,7 +3,7 @@ import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { SPREADING_PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
+import { SPREADING_PROTOCOL_NAMES } from "../../support/protocols.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { LONG, runs } from "../../support/runs.ts";
 import { hearsayInProcess } from "../in_process.ts";

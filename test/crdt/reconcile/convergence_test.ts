@@ -9,7 +9,7 @@ import { encodeState } from "../../../crdt/types/entries.ts";
 import { stateDigest } from "../../support/crdt_laws.ts";
 import { type Random, randomBelow, seededRandom, shuffle } from "../../../lib/random.ts";
 import { Reconcilable } from "../../../crdt/reconcile/reconcilable.ts";
-import { strategyOf } from "../../../crdt/reconcile/strategies.ts";
+import { strategyOf } from "../../../tools/reconciliation/strategy_of.ts";
 import {
   type SyncSession,
   STRATEGY_NAMES,

@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { encodeState } from "../../../crdt/types/entries.ts";
 import { type Random, randomBelow, seededRandom } from "../../../lib/random.ts";
 import { Reconcilable } from "../../../crdt/reconcile/reconcilable.ts";
-import { strategyOf } from "../../../crdt/reconcile/strategies.ts";
+import { strategyOf } from "../../../tools/reconciliation/strategy_of.ts";
 import {
   type ReceiveResult,
   type SyncSession,

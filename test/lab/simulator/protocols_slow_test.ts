@@ -11,11 +11,11 @@ import {
   TOPOLOGY_DEFAULTS,
   type TopologyChoice,
 } from "../../../lib/gossip/topology.ts";
-import { chooseProtocol, SPREADING_PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
+import { chooseProtocol } from "../../../robots/protocols/choice.ts";
 import type { Protocol, ProtocolPayload } from "../../../robots/protocols/mod.ts";
 import { LONG, runs } from "../../support/runs.ts";
 import { runScenario, scenarioWith, stepsOf } from "./steps.ts";
-import { antiEntropy } from "../../support/protocols.ts";
+import { antiEntropy, SPREADING_PROTOCOL_NAMES } from "../../support/protocols.ts";
 
 const ONE_WORD = { words: 1, copies: 1 };
 const FLOOD = chooseProtocol("flood", {});
