@@ -7,7 +7,7 @@ import type { SweepResult } from "../../lab/sweep/sweep.ts";
 import { formatThousands } from "../../lib/format.ts";
 import {
   CURVE_COLUMNS,
-  curveCsv,
+  curveCells,
   formatObserved,
   namesOf,
   type ObservedRound,
@@ -19,6 +19,7 @@ import { table } from "../../ui/terminal/table.ts";
 import { glyphsOf, hasColor, type Output } from "../../ui/terminal/terminal.ts";
 import { columnsOf, printNotice } from "../../ui/terminal/wrap.ts";
 import { type OutputKind, writeOutput } from "../../lib/storage/write_output.ts";
+import { formatCsv } from "../../lib/tables/table.ts";
 
 /** Returns a table with the curves of one run, or with the final values of several. */
 export function observedTable(
@@ -64,5 +65,5 @@ export function saveCurve({ tally, interrupted }: SweepResult<GossipTally>, path
   const observation = tally.totals.observation ?? { names: namesOf(curve), curve };
   if (observation.curve.length === 0)
     return printNotice(`note: ${path} was not written, as no round was observed`);
-  writeOutput(path, curveCsv(observation), CURVE_OUTPUT, `the curve ${path}`);
+  writeOutput(path, formatCsv(curveCells(observation)), CURVE_OUTPUT, `the curve ${path}`);
 }

@@ -21,8 +21,9 @@ import type { HearsayEvent } from "../../lib/events.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
 import { RESULT_FILE, resultDirectory } from "../../robots/redis/result_directory.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
-import { curveCsv, type RunObservation } from "../../lib/gossip/observation.ts";
+import { curveCells, type RunObservation } from "../../lib/gossip/observation.ts";
 import { notWritable, type OutputKind } from "../../lib/storage/write_output.ts";
+import { formatCsv } from "../../lib/tables/table.ts";
 
 /** File options for the event log, because the evidence of an invariant violation quotes the secret. */
 const OWNER_ONLY = { mode: 0o600 };
@@ -125,7 +126,7 @@ export class RunDirectory {
 
   /** Writes curve.csv. */
   async curve(observation: RunObservation): Promise<void> {
-    await this.#write(CURVE_FILE, curveCsv(observation));
+    await this.#write(CURVE_FILE, formatCsv(curveCells(observation)));
   }
 
   async #write(name: string, text: string): Promise<void> {

@@ -6,11 +6,12 @@
  */
 import { existsSync } from "node:fs";
 import { InvalidValueError } from "../../lib/errors.ts";
-import { parseEdgeList } from "../../lib/gossip/edge_list.ts";
-import { type Latency, parseLatencyMatrix } from "../../lib/gossip/network.ts";
-import type { ParameterValues } from "../../lib/gossip/parameters.ts";
+import type { Latency } from "../../lib/gossip/network.ts";
+import { type ParameterValues, withoutParameters } from "../../lib/gossip/parameters.ts";
 import { TOPOLOGY_NAMES } from "../../lib/gossip/topology.ts";
 import { MIB, readInput, readText } from "../../lib/platform/read_input.ts";
+import { type EdgeList, parseEdgeList } from "../../lib/tables/edge_list.ts";
+import { parseLatencyMatrix } from "../../lib/tables/latency_matrix.ts";
 import { PROTOCOL_NAMES } from "../../robots/protocols/choice.ts";
 import { importedName, loadProtocol, type ProtocolSource } from "../../robots/protocols/compile.ts";
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
@@ -38,11 +39,11 @@ export function readProtocol(
 
 /** Lists the files that a plan was read from, which no output may replace. */
 export function inputFiles(
-  { secretFile, faults, topology, latency }: SettingValues,
+  { secretFile, faults, topology = "complete", latency }: SettingValues,
   source: ProtocolSource | undefined,
 ): string[] {
   const imports = source?.imports?.map(({ path }) => importedName(source.name, path));
-  const edgeList = TOPOLOGY_NAMES.includes(topology ?? "") ? undefined : topology;
+  const edgeList = [withoutParameters(topology)].filter((name) => !TOPOLOGY_NAMES.includes(name));
   return [secretFile, faults, edgeList, latency, source?.name, imports]
     .flat()
     .filter((path) => typeof path === "string");
@@ -70,9 +71,12 @@ export function readLatencyMatrix(path: string): Latency {
 }
 
 /** Reads an edge list, which may be compressed, as SNAP's downloads are. */
-export function readEdgeList(path: string): ReturnType<typeof parseEdgeList> {
+export function readEdgeList(path: string, given: ParameterValues): EdgeList {
   const file = existing(path, TOPOLOGY_NAMES);
-  return parseEdgeList(readText(file, "edge list", EDGE_LIST_BYTES_MAX, { mayBeGzip: true }));
+  return parseEdgeList(
+    readText(file, "edge list", EDGE_LIST_BYTES_MAX, { mayBeGzip: true }),
+    given,
+  );
 }
 
 /** Returns a name that is not built in. @throws InvalidValueError unless it is a file. */

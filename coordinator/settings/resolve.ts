@@ -380,13 +380,12 @@ function graphOf(
     if (problem !== undefined) throw new InvalidValueError(problem);
     return { robots, topology };
   }
-  const graph = name === SETTINGS.topology.default ? undefined : readEdgeList(name);
-  if (name !== text) throw new InvalidValueError("it has no parameters");
-  if (graph === undefined) return { robots };
-  const { size, edges } = graph;
+  if (text === SETTINGS.topology.default) return { robots };
+  if (name === SETTINGS.topology.default) throw new InvalidValueError("it has no parameters");
+  const { size, edges } = readEdgeList(name, given);
   if (settings.robots !== undefined && robots !== size)
     throw new InvalidValueError(`it has ${size} nodes, but ${names.robots} is ${robots}`);
-  return { robots: size, topology: { name: "file", file: name, edges } };
+  return { robots: size, topology: { name: "file", file: text, edges } };
 }
 
 function networkOf({ given, names }: UserInput): Pick<RunOptions, "network"> {

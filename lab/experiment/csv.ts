@@ -5,7 +5,8 @@
  * @module
  */
 import { durationArgument } from "../../lib/format.ts";
-import { CURVE_COLUMNS, namesOf } from "../../lib/gossip/observation.ts";
+import { CURVE_COLUMNS, curveCells, namesOf } from "../../lib/gossip/observation.ts";
+import { type CsvCell, formatCsv } from "../../lib/tables/table.ts";
 import { type ExperimentSubject, type ExperimentSummary, measureNames } from "../charts/summary.ts";
 import { costPeriodOf } from "./combination.ts";
 import type { RowJournal } from "./journal.ts";
@@ -76,7 +77,7 @@ export function csvText(
       row.command,
     ]),
   );
-  return [header, ...records].map(csvLine).join("");
+  return formatCsv([header, ...records]);
 }
 
 /** Returns the rows of a batch with the values that the CSV file shows, and their commands. */
@@ -109,37 +110,15 @@ export function* curvesCsv(
     ]),
   ];
   const settings = Object.keys(batches[0]!.combination.cells);
-  yield csvLine([...settings, "mode", "seed", "status", ...CURVE_COLUMNS, ...names]);
+  yield formatCsv([[...settings, "mode", "seed", "status", ...CURVE_COLUMNS, ...names]]);
   for (const batch of batches) {
     for (const seed of batch.seeds) {
       const unfinished = interrupted.find((each) => each.batch === batch && each.seed === seed);
       const status = unfinished ? "interrupted" : journal.get(batch, seed)?.status;
       const run = [...Object.values(batch.combination.cells), batch.mode, seed, status];
-      yield (unfinished?.curve ?? journal.readCurve(batch, seed))
-        .map(({ round, timeMs, robotsUp, missingReports, values }) =>
-          csvLine([
-            ...run,
-            round,
-            timeMs,
-            robotsUp,
-            missingReports,
-            ...names.map((name) => values[name]),
-          ]),
-        )
-        .join("");
+      const curve = unfinished?.curve ?? journal.readCurve(batch, seed);
+      const [, ...rows] = curveCells({ names, curve });
+      yield formatCsv(rows.map((cells) => [...run, ...cells]));
     }
   }
-}
-
-type CsvCell = string | number | boolean | undefined;
-
-function csvLine(cells: readonly CsvCell[]): string {
-  return `${cells.map(csvCell).join(",")}\n`;
-}
-
-/** Uses the spellings that both pandas and R recognize. */
-function csvCell(value: CsvCell = ""): string {
-  if (typeof value === "boolean") return value ? "TRUE" : "FALSE";
-  if (typeof value === "number") return value === Infinity ? "Inf" : String(value);
-  return /[",\r\n]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value;
 }

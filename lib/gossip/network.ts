@@ -14,7 +14,6 @@ import {
   formatThousands,
   parseDuration,
   pluralize,
-  quote,
   quoteNumber,
 } from "../format.ts";
 import { KeyedRandom } from "../random.ts";
@@ -297,58 +296,6 @@ export function parseLatencyRange(text: string): LatencyRange | undefined {
   return { minMs, maxMs };
 }
 
-/**
- * Parses a CSV table of one-way latencies in milliseconds. The header names the regions, after a
- * first cell that is ignored. Each further line names a region, and has the latencies from there.
- *
- * @throws InvalidValueError if the table is malformed. The message names the line.
- */
-export function parseLatencyMatrix(text: string, file: string): LatencyMatrix {
-  const [header, ...rows] = text
-    .split(/\r\n?|\n/)
-    .map((line, index) => ({ number: index + 1, line: line.replace(/#.*/, "").trim() }))
-    .filter(({ line }) => /[^,\s]/.test(line))
-    .map(({ number, line }) => ({ number, cells: cellsOf(line) }));
-  if (header === undefined) throw new InvalidValueError("it is empty");
-  const refuse = ({ number }: typeof header, problem: string): never => {
-    throw new InvalidValueError(`line ${number}: ${problem}`);
-  };
-  const regions = header.cells.slice(1);
-  if (regions.length === 0)
-    refuse(header, 'expected a header with commas between the regions, such as "from,east,west"');
-  // In a symmetric matrix without names, the first row and column would pass for them.
-  if (header.cells.every((cell) => NUMBER.test(cell)))
-    refuse(header, 'expected a header such as "from,east,west", and a name before each row');
-  if (regions.length > REGIONS_MAX)
-    refuse(header, `a matrix can have at most ${REGIONS_MAX} regions, got ${regions.length}`);
-  for (const [index, name] of regions.entries()) {
-    if (name === "") refuse(header, `column ${index + 2} has no name`);
-    if (regions.indexOf(name) < index) refuse(header, `the region ${quote(name)} is named twice`);
-  }
-  const rowsMs = new Map<string, number[]>();
-  for (const row of rows) {
-    const [name = "", ...cells] = row.cells;
-    if (cells.length !== regions.length)
-      refuse(
-        row,
-        `expected ${pluralize(regions.length, "value")} after the region's name, got ${cells.length}`,
-      );
-    if (!regions.includes(name))
-      refuse(row, `the header in line ${header.number} does not name the region ${quote(name)}`);
-    if (rowsMs.has(name)) refuse(row, `the region ${quote(name)} has a second row`);
-    const wrong = cells.findIndex((cell) => !NUMBER.test(cell) || Number(cell) > LATENCY_MS_MAX);
-    if (wrong >= 0)
-      refuse(
-        row,
-        `the latency to ${quote(regions[wrong])} must be a number of milliseconds from 0 to ${LATENCY_MS_MAX}, got ${quote(cells[wrong])}`,
-      );
-    rowsMs.set(name, cells.map(Number));
-  }
-  const rowOf = (name: string): number[] =>
-    rowsMs.get(name) ?? refuse(header, `the region ${quote(name)} has no row`);
-  return { file, regions, rowsMs: regions.map(rowOf) };
-}
-
 /** Formats a latency as it is typed on the command line. */
 export function latencyArgument(latency: Latency): string {
   if ("file" in latency) return latency.file;
@@ -414,18 +361,6 @@ function describeLatency(latency: Latency, robots: number): string {
   const rowsMs = latency.rowsMs.slice(0, robots).map((row) => row.slice(0, robots));
   const part = robots < length ? `the first ${robots} of ` : "";
   return `${describeRange(latencyRangeOf({ ...latency, rowsMs }))} in ${part}${pluralize(length, "region")}`;
-}
-
-/** Splits a line at the commas outside quotes. Spreadsheets and R put names in quotes. */
-function cellsOf(line: string): string[] {
-  const cells = [""];
-  let isQuoted = false;
-  for (const character of line) {
-    if (character === '"') isQuoted = !isQuoted;
-    else if (character === "," && !isQuoted) cells.push("");
-    else cells[cells.length - 1] += character;
-  }
-  return cells.map((cell) => cell.trim());
 }
 
 /**

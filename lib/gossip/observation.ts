@@ -67,8 +67,11 @@ export function listObserved(values: ObservedRound["values"]): string {
   return list.join(", ") || "no values";
 }
 
-/** Formats a curve as CSV, with all digits. A missing value is an empty cell. */
-export function curveCsv({ names, curve }: Pick<RunObservation, "names" | "curve">): string {
+/** Returns a header and one row of cells for each round. */
+export function curveCells({
+  names,
+  curve,
+}: Pick<RunObservation, "names" | "curve">): (string | number | undefined)[][] {
   const rows = curve.map(({ round, timeMs, robotsUp, missingReports, values }) => [
     round,
     timeMs,
@@ -76,7 +79,7 @@ export function curveCsv({ names, curve }: Pick<RunObservation, "names" | "curve
     missingReports,
     ...names.map((name) => values[name]),
   ]);
-  return [[...CURVE_COLUMNS, ...names], ...rows].map((cells) => `${cells.join(",")}\n`).join("");
+  return [[...CURVE_COLUMNS, ...names], ...rows];
 }
 
 /** Says how many rounds had missing reports, or returns `undefined` if none had. */

@@ -32,7 +32,7 @@ export interface GeneratedTopology {
 /** A topology that was read from an edge list. */
 export interface FileTopology {
   readonly name: "file";
-  /** The path that the user gave. It is only displayed. */
+  /** The path and the parameters that the user gave. They are only displayed. */
   readonly file: string;
   /** The two ends of the first edge, then those of the second, and so on. */
   readonly edges: readonly number[];
@@ -120,6 +120,19 @@ export class Graph {
   /** Returns the number of hops from `origin` to each node, or -1 if there is no path. */
   distancesFrom(origin: number): Int32Array {
     const distances = new Int32Array(this.size).fill(-1);
+    this.#search(origin, distances);
+    return distances;
+  }
+
+  /** Returns the nodes of each connected component. */
+  components(): number[][] {
+    const distances = new Int32Array(this.size).fill(-1);
+    const unseen = distances.keys().filter((node) => distances[node] === -1);
+    return unseen.map((node) => this.#search(node, distances)).toArray();
+  }
+
+  /** Fills in the distances of the nodes that `origin` can reach, and returns these nodes. */
+  #search(origin: number, distances: Int32Array): number[] {
     distances[origin] = 0;
     const queue = [origin];
     for (const node of queue) {
@@ -130,7 +143,7 @@ export class Graph {
         queue.push(other);
       }
     }
-    return distances;
+    return queue;
   }
 }
 

@@ -13,7 +13,7 @@ import { frame } from "../../../coordinator/terminal/frame.ts";
 import { PlainView } from "../../../coordinator/terminal/plain_view.ts";
 import { TerminalView } from "../../../coordinator/terminal/terminal_view.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
-import { curveCsv, formatObserved } from "../../../lib/gossip/observation.ts";
+import { curveCells, formatObserved } from "../../../lib/gossip/observation.ts";
 import { observedEvent } from "../../../lib/gossip/observed_event.ts";
 import { chooseProtocol } from "../../../robots/protocols/choice.ts";
 import { appendEvents } from "../../../robots/redis/event_stream.ts";
@@ -34,6 +34,7 @@ import { freshRun, redisUrl } from "../../support/redis.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
 import { command, makeRun, output } from "../fixture.ts";
 import { hearsayInProcess } from "../in_process.ts";
+import { formatCsv } from "../../../lib/tables/table.ts";
 
 const SECRET_TERMS =
   /secret|winner|\bw[io]ns?\b|\bwords?\b|shares|coverage|converge|\bknow|payload|quie[ts]|\d complete/i;
@@ -215,7 +216,7 @@ test("a real run prints, saves and exports its curve, and its report has a worki
   expect(stdout + stderr).not.toMatch(SECRET_TERMS);
   const read = (name: string): string => readFileSync(join(dir, run, name), "utf8");
   const { result } = JSON.parse(read("run.json")) as { result: RunResult };
-  expect(read("curve.csv")).toBe(curveCsv(result.observation!));
+  expect(read("curve.csv")).toBe(formatCsv(curveCells(result.observation!)));
   expect(await output("export", run)).toContain(read("curve.csv"));
   expect(await output("status", run)).toContain(`\nanswer      The overlay connects all 3 robots`);
 

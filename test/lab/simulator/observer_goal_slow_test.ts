@@ -9,7 +9,7 @@ import { ROBOT_SHRINKER } from "../../../lab/replay/shrinker.ts";
 import { simulate, type SimulateOptions } from "../../../lab/simulator/simulate.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
 import { describeDeliveries } from "../../../lib/gossip/deliveries.ts";
-import { curveCsv } from "../../../lib/gossip/observation.ts";
+import { curveCells } from "../../../lib/gossip/observation.ts";
 import { robotName } from "../../../lib/ids.ts";
 import { PACKAGE_ROOT } from "../../../lib/platform/paths.ts";
 import { shrink } from "../../../lib/simulation/shrink.ts";
@@ -24,6 +24,7 @@ import { experiment } from "../../cli/experiment/support.ts";
 import { hearsayInProcess } from "../../cli/in_process.ts";
 import { driveSync } from "../../support/drive_sync.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
+import { formatCsv } from "../../../lib/tables/table.ts";
 
 /** Writes a protocol of five rounds. By default, robots report their ticks. `result` is on line 3. */
 function fileWith(result: string, handlers = "", properties = ""): string {
@@ -413,7 +414,7 @@ describe("an observer", () => {
         "{ ticked: Math.max(...reports.values()), late: round > 2 ? -timeMs : undefined, count }",
       );
       const result = run(`${file}:observeEvery=2`, { synchronous, crash: 0.3, crashAtMs: 200 });
-      expect(curveCsv(result).split("\n")).toEqual([
+      expect(formatCsv(curveCells(result)).split("\n")).toEqual([
         "round,time_ms,robots_up,missing_reports,ticked,late,count",
         "0,0,10,0,0,,10",
         "2,200,7,0,2,,10",

@@ -8,9 +8,7 @@ import {
   linkLatency,
   latencyArgument,
   parseBandwidth,
-  parseLatencyMatrix,
   parseLatencyRange,
-  REGIONS_MAX,
   UPLOAD_BYTES_MAX,
   UPLOAD_MESSAGES_MAX,
   UploadQueues,
@@ -47,40 +45,6 @@ describe("latency", () => {
     ["61s", "at most 1m"],
   ])("refuses %s", (text, message) => {
     expect(() => parseLatencyRange(text)).toThrow(message);
-  });
-
-  test("reads an asymmetric matrix from a spreadsheet, with its rows in any order", () => {
-    const text =
-      '\uFEFF# note\r\n"", "Paris, FR" ,b\r\n\r\nb, 3 , 0 # b\r\n"Paris, FR",1,2.5\r\n,,\r\n';
-    expect(parseLatencyMatrix(text, "m.csv")).toEqual({
-      file: "m.csv",
-      regions: ["Paris, FR", "b"],
-      rowsMs: [
-        [1, 2.5],
-        [3, 0],
-      ],
-    });
-  });
-
-  test.each([
-    ["# nothing\n", "it is empty"],
-    ["from;a;b\na;1;2", "line 1: expected a header with commas"],
-    [`,${matrixOf(REGIONS_MAX + 1).regions.join()}`, "line 1: a matrix can have at most 64"],
-    ["#\n,a,,b", "line 2: column 3 has no name"],
-    [",a,a", 'line 1: the region "a" is named twice'],
-    [",a,b\na,1,2\n\nb,1", "line 4: expected 2 values after the region's name, got 1"],
-    ["a,b\na,1,2\nb,1,2", "line 2: expected 1 value after the region's name, got 2"],
-    [",a\nb,4", 'line 2: the header in line 1 does not name the region "b"'],
-    ["0,140,150\n140,0,10\n150,10,0", 'line 1: expected a header such as "from,east,west"'],
-    ["# ms\n0.5,9,9\n9,0.5,9\n9,9,0.5", "line 2: expected a header such as"],
-    [",a,b\na,1,2\na,1,2", 'line 3: the region "a" has a second row'],
-    [",a,b\na,1,2", 'line 1: the region "b" has no row'],
-    ...["", "-1", "5ms", "NaN", "0x10", "60001"].map((cell) => [
-      `,a,b\na,1,${cell}`,
-      `line 2: the latency to "b" must be a number of milliseconds from 0 to 60000, got "${cell}"`,
-    ]),
-  ])("refuses the malformed matrix %#", (text, message) => {
-    expect(() => parseLatencyMatrix(text, "m.csv")).toThrow(message);
   });
 
   test.each([

@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
 
-import { parseEdgeList } from "../../../lib/gossip/edge_list.ts";
 import {
   buildGraph,
   type GeneratedTopology,
@@ -77,67 +76,4 @@ test("the degrees of a scale-free graph follow a power law", () => {
     const fraction = lists.filter(({ length }) => length >= degree).length / lists.length;
     expect(Math.abs((fraction * degree * (degree + 1)) / 6 - 1)).toBeLessThan(0.15);
   }
-});
-
-test.each([
-  ["NetworkX", "0 1 {}\n1 2 {'weight': 7, 'color': '#fff'}\n"],
-  ["NetworkX with weights", "a b 0.5\nb c 1e-05\n"],
-  ["a NetworkX grid", "(0, 0) (0, 1) {}\n(0, 1) (0, 2) {}\n"],
-  ["SNAP", "# Directed graph\r\n# FromNodeId\tToNodeId\r\n30\t100\r\n30\t4\r\n4\t30\r\n4\t4\r\n"],
-  ["SNAP with ratings and times", "1,2,-4,1289241911.7\n2,3,1,1289241941"],
-  ["CSV with a header", "node_1,node_2\n0,1\n1,2\n"],
-  ["CSV with a header and weights", "source,target,weight\n0,1,4\n1,2,5\n"],
-  ["a header above weighted edges", "source target weight\n0 1 4\n1 2 5\n"],
-  ["NetworkX with colors", "0 1 red\n1 2 blue\n"],
-  ["NetworkX with lists", "0 1 [4, 2]\n1 2 [5, 2]\n"],
-  ["tabs between names with spaces", "Washington, DC\tNew York\tI-95\nNew York\tBoston\tI-90\n"],
-  ["commas between names with spaces", "Router 1,2,{}\n2,Router 3,{'a': 1, 'b': 2}\n"],
-  ["a spreadsheet with empty rows", ",\r\n1,2\r\n2,3\r\n,\r\n"],
-  ["CSV with quotes", '"Washington, DC",New York\nNew York, Boston\n'],
-  ["nested tuples", "((0, 0), f(1)) ((0, 0), f(2)) {}\n((0, 0), f(2)) frozenset({1, 2}) {}\n"],
-  ["spaces on one line and a tab on another", "1\t2\n2 3\n"],
-  ["a comma in one label", "Paris,_Texas Dallas\nDallas Austin\n"],
-  ["spaces between coordinates", "0,0 0,1 {}\n0,1 0,2 {}\n"],
-  ["a comma and a tab", "1,\t2\n2,\t3\n"],
-  ["tabs between coordinates", "0,0\t0,1\n0,1\t0,2\n"],
-  ["brackets and quotes in labels", '[::1]:80 5" 2\n5" 6" 2\n'],
-  ["weights, one of them 0", "1 2 0\n2 3 1\n3 2 0\n"],
-  ["robot names", "\uFEFFr2 r3 # a comment\n\nr2 r1"],
-])("parses a line of three nodes: %s", (_, text) => {
-  expect(parseEdgeList(text)).toEqual({ size: 3, edges: [0, 1, 1, 2] });
-});
-
-test.each([
-  ["# nothing\n", "it has no edges"],
-  ["1 1\n", "it has no edges"],
-  ["1 2\n3\n", 'line 2 must name two nodes, got "3"'],
-  ["New York Boston {}\n", "line 1 must name two nodes"],
-  ["New York Boston\nNew York Albany\n", "line 2 has text after its two nodes"],
-  ["New York Boston\n", "line 1 has text after its two nodes"],
-  ["[[0,1],[1,2]]", "line 1 must name two nodes"],
-  ['{"directed": false, "nodes": [], "edges": []}', "line 1 must name two nodes"],
-  ["0;1;{'weight': 1}\n1;2;{'weight': 1}\n", "line 1 must name two nodes"],
-  ["a b [1, 2]\nb c [1, 2]\n", "line 2 has text after its two nodes"],
-  ["r1 r2\t1\nr2 r3\t1\n", "it is unclear whether its spaces separate columns"],
-  ["1\t2 5\n2\t3 5\n", "it is unclear whether its spaces separate columns"],
-  ["Smith,J Jones,K\nJones,K Smith,A\n", "it is unclear whether its spaces separate columns"],
-  ["1 -> 2\n2 -> 3\n", "line 1 must name two nodes"],
-  ["1\u0000 \u00002\u0000\n", "line 1 must name two nodes"],
-  ["0 1 0 1\n1 0 1 0\n0 1 0 1\n1 0 1 0\n", "it is an adjacency matrix"],
-  ["0.0,1.0,1.0\n1.0,0.0,1.0\n1.0,1.0,0.0\n", "it is an adjacency matrix"],
-  ["1 2 3\n2 3\n", "line 2 has 2 columns, but the lines before it have 3"],
-  ["# a line\n4 3\n0 1\n1 2\n2 3\n", 'line 2, "4 3", looks like a header that counts'],
-  ["4,3\n1,2\n2,3\n3,4\n", "looks like a header that counts"],
-  ["3 4\n0 1\n1 2\n2 3\n", "looks like a header that counts"],
-  ["5 3\n0 1\n1 2\n2 3\n", "looks like a header that counts"],
-  ["3 2\n0 1\n1 0\n1 2\n2 1\n", "looks like a header that counts"],
-  ["4 3\n0 1\n1 2\n2 3\n0 0\n", "looks like a header that counts"],
-  ["0,1\na,b\nb,c\n", 'line 1, "0,1", looks like a header, because'],
-  ["source,target\na,b\nb,c\n", 'line 1, "source,target", looks like a header, because'],
-  ['"from","to"\n"1","2"\n"2","3"\n', "looks like a header, because"],
-  ['"","from","to"\n"1","a","b"\n"2","a","c"\n', "looks like a header above numbered rows"],
-  [",source,target\n0,0,1\n1,1,2\n", "looks like a header above numbered rows"],
-  ["1 2\n2 3\n8 9\n", 'disconnected: node "1" has no path to 2 of the 5 nodes, such as "8"'],
-])("rejects the edge list %j", (text, problem) => {
-  expect(() => parseEdgeList(text)).toThrow(problem);
 });

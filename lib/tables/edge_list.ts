@@ -1,0 +1,232 @@
+/**
+ * Reads a graph from a table with one edge per row, as Gephi, pandas, R, NetworkX and SNAP write it.
+ *
+ * @module
+ */
+import { InvalidValueError } from "../errors.ts";
+import { formatList, formatThousands, quote } from "../format.ts";
+import { type ParameterValues, resolveParameters } from "../gossip/parameters.ts";
+import { Graph } from "../gossip/topology.ts";
+import { type EdgeLayout, findLayout, isNumeric } from "./edge_columns.ts";
+import { readTable, refuseRow, type Table, type TableRow } from "./table.ts";
+
+export interface EdgeList {
+  /** Number of nodes. */
+  readonly size: number;
+  /** Each edge once, as a pair of consecutive elements. */
+  readonly edges: number[];
+}
+
+interface LabeledEdges {
+  /** The labels in order of appearance. */
+  readonly labels: string[];
+  /** The indexes of the labels at both ends of each edge. */
+  readonly ends: number[];
+  /** The values in the third column, if there is no header. */
+  readonly thirds: Set<string>;
+}
+
+/** docs/lab/network.md describes them. */
+const PARAMETER_DEFAULTS = { source: "", target: "", largest: false, caseSensitive: false };
+
+/** As many as a run can have robots. A `Map` holds only 16 million. */
+const NODES_MAX = 10_000_000;
+
+/** An arrow, a label with its separator, or a piece of a tuple, a dictionary or JSON. */
+const NOT_A_LABEL = /^(--|<?->)$|[,;]$|(^|\s)\{|^\[\[|^\([^)]*$/;
+
+/** An empty cell, or what spreadsheets, databases and pandas write instead. */
+const MISSING = /^(|NaN|NULL|\\N|#N\/A|#[A-Z/0]+!)$/;
+
+/** A whole number that has passed through floating point. "1.000" may be a thousand. */
+const WHOLE_FLOAT = /^\d+(\.00?|\.0{4,}|(\.\d+)?e\+\d+)$/i;
+
+const CHOOSE = "choose the columns by name or number, as in FILE:source=1:target=2";
+const EVEN =
+  "write one edge per line, quote labels that contain the separator, and start notes with #";
+const SKIP = "start it with #, or move it down if it is an edge";
+
+/**
+ * Parses an edge list. Nodes are numbered from 0 in the order of their labels if all of them are
+ * numbers, and otherwise in the order of appearance. Directions and attributes have no effect.
+ *
+ * @throws InvalidValueError if the table is malformed or ambiguous, or the graph is empty or
+ *   disconnected.
+ */
+export function parseEdgeList(text: string, given: ParameterValues = {}): EdgeList {
+  const { source, target, largest, caseSensitive } = resolveParameters(PARAMETER_DEFAULTS, given);
+  const chosen = [source, target].filter(Boolean);
+  if (chosen.length === 1 || chosen.includes("0") || (source && source === target))
+    throw new InvalidValueError("source and target must be two columns, named or numbered from 1");
+  // Matrix Market gives the size of the matrix in the line after its comments.
+  const content = text.startsWith("%%MatrixMarket") ? text.replace(/^\d/m, "# $&") : text;
+  const table = readTable(content, (each) => rate(each, findLayout(each, chosen)));
+  const layout = findLayout(table, chosen);
+  const edges = readEdges(table, layout);
+  const rows = table.head.filter(({ line }) => line >= layout.firstLine);
+  if (/^#\w/m.test(text) && (rows.length === 0 || edges.labels.some((label) => label[0] === "#")))
+    throw new InvalidValueError("# starts both comments and labels; put such labels in quotes");
+  if (/^% bip/.test(text))
+    throw new InvalidValueError("line 1 says that each column numbers its own kind of nodes");
+  const isGuess = rows.length > 0 && layout.header === undefined && chosen.length === 0;
+  const doubt = isGuess && doubtAbout(rows, edges, table.isSpaced);
+  if (doubt) refuseRow(rows[0]!, doubt);
+  if (!caseSensitive) checkCase(edges.labels);
+  return connectedGraph(edges, largest);
+}
+
+/** Rates a reading: in the right one, the columns share labels, and these are often numbers. */
+function rate({ head }: Table, { header, columns }: EdgeLayout): number {
+  const [sources, targets] = (columns ?? [0, 1]).map((i) =>
+    head.map(({ cells }) => cells[i] ?? ""),
+  );
+  const labels = [...sources!, ...targets!];
+  const points =
+    labels.filter(isNumeric).length - labels.filter((each) => NOT_A_LABEL.test(each)).length;
+  return (header ? 1 : 0) + overlap(sources!, targets!) + points / labels.length;
+}
+
+/** Returns the fraction of the distinct values that occur in both lists. */
+function overlap<T>(some: Iterable<T>, others: Iterable<T>): number {
+  const left = new Set(some);
+  const right = new Set(others);
+  const shared = left.intersection(right).size;
+  return shared / (left.size + right.size - shared);
+}
+
+function readEdges(table: Table, { header, firstLine, columns }: EdgeLayout): LabeledEdges {
+  if (columns === undefined) {
+    const names = header!.cells.map((name) => quote(name));
+    refuseRow(header!, `does not tell the nodes among ${formatList(names, 20)}; ${CHOOSE}`);
+  }
+  const edges: LabeledEdges = { labels: [], ends: [], thirds: new Set() };
+  const indexes = new Map<string, number>();
+  const indexOf = (cell: string): number => {
+    let index = indexes.get(cell);
+    if (index !== undefined) return index;
+    if (MISSING.test(cell) || (!header && NOT_A_LABEL.test(cell))) return -1;
+    if (indexes.size >= NODES_MAX)
+      throw new InvalidValueError(`it has more than ${formatThousands(NODES_MAX)} nodes`);
+    const label = WHOLE_FLOAT.test(cell) ? `${Number(cell)}` : cell.normalize();
+    index = label === cell ? edges.labels.push(label) - 1 : indexOf(label);
+    indexes.set(cell, index);
+    return index;
+  };
+  let model = header;
+  table.forEach((row) => {
+    const { cells } = row;
+    const from = cells[columns[0]] ?? "";
+    const to = cells[columns[1]] ?? "";
+    // A row of units has no nodes, and joined files repeat their header.
+    if (row.line < firstLine || (header && from + to === "")) return;
+    if (from === header?.cells[columns[0]] && to === header.cells[columns[1]] && !isNumeric(to))
+      return;
+    const ends = [indexOf(from), indexOf(to)];
+    if (ends.includes(-1) || (from === "NA" && isNumeric(to)) || (to === "NA" && isNumeric(from)))
+      refuseRow(row, `must name two nodes, got ${quote(from)} and ${quote(to)}`);
+    model ??= row;
+    // A label may have been split, and an adjacency list would lose most of its edges.
+    const mayBeShort = header && !table.isSpaced && widthOf(row) <= header.cells.length;
+    if (cells.length !== model.cells.length && widthOf(row) !== widthOf(model) && !mayBeShort)
+      refuseRow(
+        row,
+        `has ${widthOf(row)} columns, but line ${model.line} has ${widthOf(model)}; ${EVEN}`,
+      );
+    edges.ends.push(...ends);
+    if (!header && cells[2]) edges.thirds.add(cells[2]);
+  });
+  return edges;
+}
+
+/** Counts the cells before NetworkX's dictionary of attributes, or up to the last that is filled. */
+function widthOf({ cells }: TableRow): number {
+  const dictionary = cells.findIndex((cell) => cell.startsWith("{"));
+  return dictionary < 0 ? cells.findLastIndex(Boolean) + 1 : dictionary;
+}
+
+/** Says why the first two columns of a table without a header may not be its edges. */
+function doubtAbout(
+  rows: readonly TableRow[],
+  { labels, ends, thirds }: LabeledEdges,
+  isSpaced: boolean,
+): string | undefined {
+  const { cells } = rows[0]!;
+  const [isFromNew, isToNew] = [0, 1].map(
+    (end) => ends.length > 2 && !ends.includes(ends[end]!, 2),
+  );
+  const areNumbers = labels.slice(2).every(isNumeric);
+  // "Table 1" is the only text above numbers, and pandas numbers the columns even above names.
+  const isOdd = isNumeric(labels[0]) !== isNumeric(labels[2]);
+  if (isFromNew && (areNumbers ? isOdd && labels.length > 2 : isToNew))
+    return `may be a header or a title, because no other line has ${quote(labels[0])}; ${SKIP}`;
+  if (startsWithCounts(labels, ends)) return `may count the nodes and edges; ${SKIP}`;
+  if (thirds.size === 0) return undefined;
+  if (cells.length > 2 && rows.length > 2 && rows.every((row, i) => row.cells[i] === cells[0]))
+    return "starts an adjacency matrix, instead of one edge per line";
+  if (new Set(rows.map(widthOf)).size > 1 && thirds.isSubsetOf(new Set(labels)))
+    return "starts an adjacency list, instead of one edge per line";
+  const hasText = (part: readonly string[]): boolean =>
+    !part.every((cell) => isNumeric(cell) || cell[0] === "{");
+  if (isSpaced && rows.some((row) => hasText(row.cells.slice(0, 2)) && hasText(row.cells.slice(2))))
+    return `starts rows with text after their two nodes; quote labels that contain spaces, or ${CHOOSE}`;
+  // Contact lists start with a time, and triples have their relation in the middle.
+  const [firsts, seconds] = [0, 1].map(
+    (end) => new Set(ends.filter((_, i) => i % 2 === end).map((index) => labels[index]!)),
+  );
+  const rival = Math.max(
+    overlap(seconds!, thirds),
+    thirds.values().every(isNumeric) ? 0 : overlap(firsts!, thirds),
+  );
+  if (firsts!.size > 2 && rival > 0.2 && overlap(firsts!, seconds!) < rival / 4)
+    return `starts rows whose third column seems to have nodes; ${CHOOSE}`;
+  return undefined;
+}
+
+/** Returns whether the first pair could be the numbers of nodes and edges in the other pairs. */
+function startsWithCounts(labels: readonly string[], ends: readonly number[]): boolean {
+  const [first = NaN, second = NaN] = ends.slice(0, 2).map((index) => Number(labels[index]));
+  const isNew = [0, 1].map((end) => !ends.includes(ends[end]!, 2));
+  const others = labels.length - isNew.filter(Boolean).length;
+  // If the count of nodes is exact and would become one more node, the count of edges may be off.
+  if (first > 2 && first === others && second >= first - 1 && isNew[0]) return true;
+  // A file may list each edge in both directions, and count nodes that have no edges.
+  const areCounts = (nodes: number, edges: number): boolean =>
+    edges > 0 && [edges, 2 * edges].includes(ends.length / 2 - 1) && nodes >= others;
+  // Some formats count the edges first, but too many short lists start with "1 2" by chance.
+  return areCounts(first, second) || (first > 2 && areCounts(second, first));
+}
+
+/** Refuses labels that may be two spellings of one. Single letters differ on purpose. */
+function checkCase(labels: readonly string[]): void {
+  const spellings = new Map<string, string>();
+  for (const label of labels.filter((each) => each.length > 1 && /\D/.test(each))) {
+    const other = spellings.getOrInsert(label.replaceAll(/\s+/g, " ").toLowerCase(), label);
+    if (other !== label) {
+      throw new InvalidValueError(
+        `${quote(other)} and ${quote(label)} differ only in letter case or in a kind of space; spell them alike, or keep them apart with FILE:caseSensitive=true`,
+      );
+    }
+  }
+}
+
+/** Numbers the nodes of the largest component, which must be the only one unless `largest` is set. */
+function connectedGraph({ labels, ends }: LabeledEdges, largest: boolean): EdgeList {
+  const parts = new Graph(labels.length, ends).components().toSorted((a, b) => b.length - a.length);
+  const [kept = [], next] = parts;
+  if (kept.length < 2) throw new InvalidValueError("it has no edges");
+  if (next && !largest) {
+    const sizes = formatList(parts.map(({ length }) => formatThousands(length)));
+    throw new InvalidValueError(
+      `the graph is disconnected: no path leads from ${quote(labels[kept[0]!])} to ${quote(labels[next[0]!])}, and its ${formatThousands(parts.length)} parts have ${sizes} nodes; keep the largest with FILE:largest=true`,
+    );
+  }
+  const numbers = labels.map((label) =>
+    /^r?\d+$/.test(label) ? Number(label.replace("r", "")) : NaN,
+  );
+  const areNumbered = kept.every((node) => numbers[node]! >= 0);
+  kept.sort((a, b) => (areNumbered && numbers[a]! - numbers[b]!) || a - b);
+  const positions = new Int32Array(labels.length).fill(-1);
+  for (const [position, node] of kept.entries()) positions[node] = position;
+  const keptEnds = Int32Array.from(ends, (node) => positions[node]!).filter((node) => node >= 0);
+  return { size: kept.length, edges: new Graph(kept.length, keptEnds).edges() };
+}

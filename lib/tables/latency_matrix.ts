@@ -1,0 +1,194 @@
+/**
+ * Reads the one-way latencies between regions from a table.
+ *
+ * @module
+ */
+import { InvalidValueError } from "../errors.ts";
+import { formatThousands, pluralize, quote } from "../format.ts";
+import { LATENCY_MS_MAX, type LatencyMatrix, REGIONS_MAX } from "../gossip/network.ts";
+import { readTable, refuseRow, type TableRow, TITLE_ROWS_MAX } from "./table.ts";
+
+interface Grid {
+  /** The first cell of each row is the name of its region. In the header, it has no meaning. */
+  readonly header: TableRow;
+  readonly rows: readonly TableRow[];
+  /** Number of regions that both the header and a row name. */
+  readonly matches: number;
+}
+
+/** A cell without a value, as people, R and pandas write it. */
+const EMPTY = /^(|[-–—x]|n\/?a|nan)$/i;
+
+/** The unit after the name of a region, or in a title. */
+const UNIT = / ?[([](?:in )?(ms|milliseconds|s|sec|seconds|[uµμ]s|microseconds)[)\]]/;
+
+/** A number with a decimal point or comma, and its unit. */
+const VALUE = /^((?:\d+(?:[.,]\d*)?|\.\d+)(?:e[+-]?\d+)?)\s*([muμ]?s)?$/;
+
+const SHAPE =
+  "a matrix has one row and one column for each region, under a header such as from,east,west";
+
+/** A number whose comma may just as well group thousands. */
+const THOUSANDS = /^[1-9]\d{0,2},\d{3}(?!\d)/;
+
+/**
+ * Parses a matrix whose header names the regions. Each further row names a region, and has the
+ * latencies from there. An empty diagonal is 0, and a triangle stands for a symmetric matrix.
+ *
+ * @throws InvalidValueError if the table is malformed or ambiguous. The message names the line.
+ */
+export function parseLatencyMatrix(text: string, file: string): LatencyMatrix {
+  // Between spaces, a unit would be a cell of its own.
+  const joined = text.replaceAll(/(?<=\d) (?=[muµμ]?s\b)/g, "");
+  const table = readTable(joined, (each) => namedGrid(each.head, each.comment)?.matches ?? 0);
+  const all: TableRow[] = [];
+  table.forEach((row) => {
+    const isUnits = row.cells.every((cell) => /^(|-|\(?ms\)?)$/.test(cell));
+    if (!isUnits) all.push(row);
+  });
+  if (all.length === 0) throw new InvalidValueError("it is empty");
+  const { header, rows } = namedGrid(all, table.comment) ?? unnamedGrid(all);
+  const names = header.cells.slice(1, header.cells.findLastIndex(Boolean) + 1);
+  const regions = names.map((name) => name.replace(UNIT, ""));
+  const keys = regions.map(keyOf);
+  if (regions.length > REGIONS_MAX)
+    throw new InvalidValueError(
+      `a matrix can have at most ${REGIONS_MAX} regions, got ${regions.length}`,
+    );
+  for (const [index, key] of keys.entries()) {
+    if (key === "") refuseRow(header, `has no name for column ${index + 2}`);
+    if (keys.indexOf(key) < index) refuseRow(header, `names ${quote(regions[index])} twice`);
+  }
+  const ordered: TableRow[] = [];
+  for (const row of rows) {
+    const index = keys.indexOf(keyOf(row.cells[0]));
+    // A trailing separator adds no value.
+    const count = Math.max(
+      row.cells.findLastIndex(Boolean),
+      Math.min(row.cells.length - 1, keys.length),
+    );
+    if (index < 0) refuseRow(row, `is for ${quote(row.cells[0])}, which the header does not name`);
+    if (ordered[index]) refuseRow(row, `is a second row for ${quote(row.cells[0])}; ${SHAPE}`);
+    if (count !== keys.length)
+      refuseRow(row, `has ${pluralize(count, "value")} for ${pluralize(keys.length, "region")}`);
+    ordered[index] = row;
+  }
+  const missing = regions.find((_, index) => ordered[index] === undefined);
+  if (missing) refuseRow(header, `names ${quote(missing)}, which has no row`);
+  const [, titleUnit] =
+    UNIT.exec(
+      all
+        .filter(({ line }) => line < rows[0]!.line)
+        .flatMap(({ cells }) => cells)
+        .join(),
+    ) ?? [];
+  const unitOf = (to: number): string => UNIT.exec(names[to]!)?.[1] ?? titleUnit ?? "ms";
+  return { file, regions, rowsMs: latenciesOf(ordered, regions, unitOf) };
+}
+
+/** Finds the row that names the most rows below it. These have their names first or last. */
+function namedGrid(all: readonly TableRow[], comment: TableRow): Grid | undefined {
+  const turn = ({ line, cells }: TableRow): TableRow => ({
+    line,
+    cells: [cells.at(-1)!, ...cells.slice(0, -1)],
+  });
+  const grids = [...all.slice(0, TITLE_ROWS_MAX), comment].flatMap((header) => {
+    const rows = all.filter(({ line }) => line > header.line);
+    // R's write.table gives the column of names no cell in the header.
+    const lacksCorner =
+      header.cells.length + 1 === rows[0]?.cells.length &&
+      rows.some(({ cells }) => keyOf(cells[0]) === keyOf(header.cells[0]));
+    const first = {
+      header: lacksCorner ? { ...header, cells: ["", ...header.cells] } : header,
+      rows,
+    };
+    const [corner, ...names] = first.header.cells;
+    if (!names.some(isNumber)) return [first, { header: turn(header), rows: rows.map(turn) }];
+    // In a symmetric matrix without names, the first row and column would pass for them.
+    const areNames = !isValue(corner!) || (corner === "" && isCounting(header));
+    return areNames && names.every(isValue) ? [first] : [];
+  });
+  return grids
+    .map(({ header, rows }) => {
+      const keys = new Set(header.cells.slice(1).filter(Boolean).map(keyOf));
+      return {
+        header,
+        rows,
+        matches: keys.intersection(new Set(rows.map(({ cells }) => keyOf(cells[0])))).size,
+      };
+    })
+    .toSorted((a, b) => b.matches - a.matches)
+    .find(({ rows, matches }) => matches > rows.length / 2);
+}
+
+/** Numbers the regions of a square of values. */
+function unnamedGrid(all: readonly TableRow[]): Omit<Grid, "matches"> {
+  const body = all.filter(({ cells }) => cells.every(isValue));
+  const size = body[0]?.cells.length ?? 0;
+  // pandas numbers the columns.
+  if (body.length === size + 1 && isCounting(body[0]!)) body.shift();
+  if (size < 2 || body.length !== size || body[1]!.cells[0] === "")
+    refuseRow(all[0]!, `is no header of regions; ${SHAPE}`);
+  const rows = body.map(({ line, cells }, i) => ({ line, cells: [`region ${i + 1}`, ...cells] }));
+  return { header: { line: 0, cells: ["", ...rows.map(({ cells }) => cells[0]!)] }, rows };
+}
+
+function latenciesOf(
+  rows: readonly TableRow[],
+  regions: readonly string[],
+  unitOf: (to: number) => string,
+): number[][] {
+  const cells = rows.map((row) => regions.map((_, to) => row.cells[to + 1] ?? ""));
+  const isEmpty = (from: number, to: number): boolean => EMPTY.test(cells[from]![to]!);
+  const isTriangle = cells.every((row, a) =>
+    row.every((_, b) => a === b || isEmpty(a, b) !== isEmpty(b, a)),
+  );
+  const hasDecimalCommas = cells
+    .flat()
+    .some((cell) => /^\d+,[^.]*$/.test(cell) && !THOUSANDS.test(cell));
+  const latencyOf = (from: number, to: number): number => {
+    if (isEmpty(from, to) && (from === to || isTriangle))
+      return from === to ? 0 : latencyOf(to, from);
+    const cell = cells[from]![to]!;
+    const subject = `has ${quote(cell)} for the latency to ${quote(regions[to])}`;
+    if (hasDecimalCommas ? /\.\d{3}/.test(cell) : /,\d{3}/.test(cell))
+      refuseRow(
+        rows[from]!,
+        `${subject}, which may group thousands; write it without a separator, or with fewer decimals`,
+      );
+    const ms = millisecondsIn(cell, unitOf(to));
+    return ms <= LATENCY_MS_MAX
+      ? ms
+      : refuseRow(
+          rows[from]!,
+          `${subject}, which must be from 0 to ${formatThousands(LATENCY_MS_MAX)} ms`,
+        );
+  };
+  return cells.map((row, from) => row.map((_, to) => latencyOf(from, to)));
+}
+
+/** Returns NaN for any other text than a number with an optional unit. */
+function millisecondsIn(cell: string, defaultUnit: string): number {
+  const [, amount, unit = defaultUnit] = VALUE.exec(cell.normalize("NFKC").toLowerCase()) ?? [];
+  const factor = unit.startsWith("s") ? 1000 : /^m(s|il)/.test(unit) ? 1 : 0.001;
+  const value = Number(amount?.replace(",", "."));
+  return factor === 1 ? value : Number((value * factor).toPrecision(15));
+}
+
+function isNumber(cell: string): boolean {
+  return millisecondsIn(cell, "ms") >= 0;
+}
+
+function isValue(cell: string): boolean {
+  return EMPTY.test(cell) || isNumber(cell);
+}
+
+function isCounting({ cells }: TableRow): boolean {
+  return cells
+    .filter(Boolean)
+    .every((cell, i, [first]) => /^[01]$/.test(first!) && cell === `${Number(first) + i}`);
+}
+
+function keyOf(name = ""): string {
+  return name.replace(UNIT, "").normalize("NFKC").toLowerCase();
+}
