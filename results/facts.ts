@@ -25,7 +25,9 @@ export interface RunSetup {
   readonly plan: FaultPlan;
   readonly stream?: WordStream | undefined;
   readonly network?: NetworkSettings | undefined;
-  readonly topology?: object | undefined;
+  readonly topology?:
+    | { readonly name: string; readonly edgeCount?: number | undefined }
+    | undefined;
   /** False if simulated faults never end. `faultsMs` is then the time limit. */
   readonly heal?: boolean;
   readonly faultsMs?: number;

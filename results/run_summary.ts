@@ -118,6 +118,7 @@ function realRows(outcome: RunOutcome): SummaryRow[] {
   const { result } = outcome.facts.real;
   const { violationCount, quarantined, attempts } = result;
   const faults = faultPhrases(outcome);
+  const edgeCount = outcome.facts.setup?.topology?.edgeCount;
   return rowsOf([
     ["attempts", attempts > 1 && `${attempts}; these figures describe the last one`],
     ["network", networkPhrases(outcome.facts)],
@@ -137,6 +138,7 @@ function realRows(outcome: RunOutcome): SummaryRow[] {
         pluralize(result.robots, "robot"),
         result.protocol !== formatProtocol(DEFAULT_PROTOCOL) && result.protocol,
         result.topology !== formatTopology(undefined) && result.topology,
+        edgeCount && pluralize(edgeCount, "edge"),
         faults.length + result.faults.length === 0 && "no faults",
         // The counts of lost or delayed messages are not enough to repeat the run.
         ...(outcome.demonstrationFaults === "all" ? [] : result.faults).filter(

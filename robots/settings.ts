@@ -114,7 +114,7 @@ export const SETTINGS = {
   topology: {
     flag: "--topology",
     group: "Common options",
-    description: `${TOPOLOGY_NAMES.join(", ")}, or an edge list; parameters follow colons, as in tree:children=3`,
+    description: `${TOPOLOGY_NAMES.join(", ")}, or an edge list; parameters follow colons, as in tree:children=3 or edges.csv:largest=true`,
     type: "name|file",
     names: TOPOLOGY_NAMES,
     default: "complete",

@@ -6,6 +6,7 @@
  */
 import { durationArgument } from "../../lib/format.ts";
 import { CURVE_COLUMNS, curveCells, namesOf } from "../../lib/gossip/observation.ts";
+import { shellCommand } from "../../lib/platform/shell_command.ts";
 import { type CsvCell, formatCsv } from "../../lib/tables/table.ts";
 import { type ExperimentSubject, type ExperimentSummary, measureNames } from "../charts/summary.ts";
 import { costPeriodOf } from "./combination.ts";
@@ -91,8 +92,8 @@ export function reportedRows(
     const values = measures
       .map((name) => [name, isUnreached(row, name, subject) ? Infinity : row.values[name]] as const)
       .filter(([, value]) => value !== undefined);
-    const timeout = repeatTimeoutMs ? ` --timeout ${durationArgument(repeatTimeoutMs)}` : "";
-    const command = `${batch.command} --seed ${row.seed}${timeout}`;
+    const timeout = repeatTimeoutMs ? durationArgument(repeatTimeoutMs) : undefined;
+    const command = `${batch.command} ${shellCommand({ "--seed": row.seed, "--timeout": timeout })}`;
     return { ...row, values: Object.fromEntries(values), command };
   });
 }

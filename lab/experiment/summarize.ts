@@ -130,6 +130,7 @@ export function summarize(
     measure,
     settings: [
       ...describeSettings(batches),
+      ...describeEdgeLists(batches),
       ...describeDefaultLatency(batches),
       ...describeSizes(allRows),
     ],
@@ -278,6 +279,16 @@ function describeSettings(batches: readonly RunBatch[]): string[] {
     if (name === "robots" || name === "words") return pluralize(Number(value), name.slice(0, -1));
     return value === "true" ? name : `${name} ${value}`;
   });
+}
+
+/** Says what was read from each edge list. */
+function describeEdgeLists(batches: readonly RunBatch[]): Set<string> {
+  const phrases = batches.flatMap(({ combination }) => {
+    const { robots, topology } = combination.simulation.series.base;
+    if (topology?.name !== "file") return [];
+    return `${topology.file} has ${pluralize(robots, "node")} and ${pluralize(topology.edges.length / 2, "edge")}`;
+  });
+  return new Set(phrases);
 }
 
 /** States the simulator's default latency if `--latency` is not given. Real robots have no default. */

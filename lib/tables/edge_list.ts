@@ -27,7 +27,7 @@ interface LabeledEdges {
 }
 
 /** docs/lab/network.md describes them. */
-const PARAMETER_DEFAULTS = { source: "", target: "", largest: false, caseSensitive: false };
+const PARAMETER_DEFAULTS = { source: "", target: "", largest: false, exact: false };
 
 /** As many as a run can have robots. A `Map` holds only 16 million. */
 const NODES_MAX = 10_000_000;
@@ -36,7 +36,7 @@ const NODES_MAX = 10_000_000;
 const NOT_A_LABEL = /^(--|<?->)$|[,;]$|(^|\s)\{|^\[\[|^\([^)]*$/;
 
 /** An empty cell, or what spreadsheets, databases and pandas write instead. */
-const MISSING = /^(|NaN|NULL|\\N|#N\/A|#[A-Z/0]+!)$/;
+const MISSING = /^(|-|NaN|NULL|\\N|n\/a|#?N\/A|#[A-Z/0]+[!?])$/;
 
 /** A whole number that has passed through floating point. "1.000" may be a thousand. */
 const WHOLE_FLOAT = /^\d+(\.00?|\.0{4,}|(\.\d+)?e\+\d+)$/i;
@@ -44,6 +44,8 @@ const WHOLE_FLOAT = /^\d+(\.00?|\.0{4,}|(\.\d+)?e\+\d+)$/i;
 const CHOOSE = "choose the columns by name or number, as in FILE:source=1:target=2";
 const EVEN =
   "write one edge per line, quote labels that contain the separator, and start notes with #";
+const EXACT =
+  "use the same letter case, spaces and periods, or keep them apart with FILE:exact=true";
 const SKIP = "start it with #, or move it down if it is an edge";
 
 /**
@@ -54,7 +56,7 @@ const SKIP = "start it with #, or move it down if it is an edge";
  *   disconnected.
  */
 export function parseEdgeList(text: string, given: ParameterValues = {}): EdgeList {
-  const { source, target, largest, caseSensitive } = resolveParameters(PARAMETER_DEFAULTS, given);
+  const { source, target, largest, exact } = resolveParameters(PARAMETER_DEFAULTS, given);
   const chosen = [source, target].filter(Boolean);
   if (chosen.length === 1 || chosen.includes("0") || (source && source === target))
     throw new InvalidValueError("source and target must be two columns, named or numbered from 1");
@@ -62,7 +64,7 @@ export function parseEdgeList(text: string, given: ParameterValues = {}): EdgeLi
   const content = text.startsWith("%%MatrixMarket") ? text.replace(/^\d/m, "# $&") : text;
   const table = readTable(content, (each) => rate(each, findLayout(each, chosen)));
   const layout = findLayout(table, chosen);
-  const edges = readEdges(table, layout);
+  const edges = readEdges(table, layout, exact);
   const rows = table.head.filter(({ line }) => line >= layout.firstLine);
   if (/^#\w/m.test(text) && (rows.length === 0 || edges.labels.some((label) => label[0] === "#")))
     throw new InvalidValueError("# starts both comments and labels; put such labels in quotes");
@@ -71,7 +73,6 @@ export function parseEdgeList(text: string, given: ParameterValues = {}): EdgeLi
   const isGuess = rows.length > 0 && layout.header === undefined && chosen.length === 0;
   const doubt = isGuess && doubtAbout(rows, edges, table.isSpaced);
   if (doubt) refuseRow(rows[0]!, doubt);
-  if (!caseSensitive) checkCase(edges.labels);
   return connectedGraph(edges, largest);
 }
 
@@ -94,21 +95,32 @@ function overlap<T>(some: Iterable<T>, others: Iterable<T>): number {
   return shared / (left.size + right.size - shared);
 }
 
-function readEdges(table: Table, { header, firstLine, columns }: EdgeLayout): LabeledEdges {
+function readEdges(
+  table: Table,
+  { header, firstLine, columns }: EdgeLayout,
+  exact: boolean,
+): LabeledEdges {
   if (columns === undefined) {
     const names = header!.cells.map((name) => quote(name));
     refuseRow(header!, `does not tell the nodes among ${formatList(names, 20)}; ${CHOOSE}`);
   }
   const edges: LabeledEdges = { labels: [], ends: [], thirds: new Set() };
   const indexes = new Map<string, number>();
-  const indexOf = (cell: string): number => {
+  const spellings = new Map<string, string>();
+  const indexOf = (cell: string, row: TableRow): number => {
     let index = indexes.get(cell);
     if (index !== undefined) return index;
     if (MISSING.test(cell) || (!header && NOT_A_LABEL.test(cell))) return -1;
-    if (indexes.size >= NODES_MAX)
-      throw new InvalidValueError(`it has more than ${formatThousands(NODES_MAX)} nodes`);
+    if (indexes.size >= NODES_MAX) refuseRow(row, `exceeds ${formatThousands(NODES_MAX)} nodes`);
     const label = WHOLE_FLOAT.test(cell) ? `${Number(cell)}` : cell.normalize();
-    index = label === cell ? edges.labels.push(label) - 1 : indexOf(label);
+    // Single letters differ in case on purpose.
+    const spelling = exact || /^[A-Z]$/.test(label) ? label : spellingOf(label);
+    if (spelling !== label)
+      spellings.getOrInsert(spelling, indexes.has(spelling) ? spelling : label);
+    const twin = spellings.get(spelling) ?? label;
+    if (twin !== label)
+      refuseRow(row, `has ${quote(label)}, which may mean ${quote(twin)}; ${EXACT}`);
+    index = label === cell ? edges.labels.push(label) - 1 : indexOf(label, row);
     indexes.set(cell, index);
     return index;
   };
@@ -118,10 +130,10 @@ function readEdges(table: Table, { header, firstLine, columns }: EdgeLayout): La
     const from = cells[columns[0]] ?? "";
     const to = cells[columns[1]] ?? "";
     // A row of units has no nodes, and joined files repeat their header.
-    if (row.line < firstLine || (header && from + to === "")) return;
+    if (row.line < firstLine || (header && /^-*$/.test(from + to))) return;
     if (from === header?.cells[columns[0]] && to === header.cells[columns[1]] && !isNumeric(to))
       return;
-    const ends = [indexOf(from), indexOf(to)];
+    const ends = [indexOf(from, row), indexOf(to, row)];
     if (ends.includes(-1) || (from === "NA" && isNumeric(to)) || (to === "NA" && isNumeric(from)))
       refuseRow(row, `must name two nodes, got ${quote(from)} and ${quote(to)}`);
     model ??= row;
@@ -136,6 +148,11 @@ function readEdges(table: Table, { header, firstLine, columns }: EdgeLayout): La
     if (!header && cells[2]) edges.thirds.add(cells[2]);
   });
   return edges;
+}
+
+/** Returns what two spellings of one name have in common. */
+function spellingOf(label: string): string {
+  return label.normalize("NFKC").toLowerCase().replaceAll(/\s+/g, " ").replace(/\.$/, "");
 }
 
 /** Counts the cells before NetworkX's dictionary of attributes, or up to the last that is filled. */
@@ -196,19 +213,6 @@ function startsWithCounts(labels: readonly string[], ends: readonly number[]): b
   return areCounts(first, second) || (first > 2 && areCounts(second, first));
 }
 
-/** Refuses labels that may be two spellings of one. Single letters differ on purpose. */
-function checkCase(labels: readonly string[]): void {
-  const spellings = new Map<string, string>();
-  for (const label of labels.filter((each) => each.length > 1 && /\D/.test(each))) {
-    const other = spellings.getOrInsert(label.replaceAll(/\s+/g, " ").toLowerCase(), label);
-    if (other !== label) {
-      throw new InvalidValueError(
-        `${quote(other)} and ${quote(label)} differ only in letter case or in a kind of space; spell them alike, or keep them apart with FILE:caseSensitive=true`,
-      );
-    }
-  }
-}
-
 /** Numbers the nodes of the largest component, which must be the only one unless `largest` is set. */
 function connectedGraph({ labels, ends }: LabeledEdges, largest: boolean): EdgeList {
   const parts = new Graph(labels.length, ends).components().toSorted((a, b) => b.length - a.length);
@@ -227,6 +231,6 @@ function connectedGraph({ labels, ends }: LabeledEdges, largest: boolean): EdgeL
   kept.sort((a, b) => (areNumbered && numbers[a]! - numbers[b]!) || a - b);
   const positions = new Int32Array(labels.length).fill(-1);
   for (const [position, node] of kept.entries()) positions[node] = position;
-  const keptEnds = Int32Array.from(ends, (node) => positions[node]!).filter((node) => node >= 0);
+  const keptEnds = ends.map((node) => positions[node]!).filter((node) => node >= 0);
   return { size: kept.length, edges: new Graph(kept.length, keptEnds).edges() };
 }

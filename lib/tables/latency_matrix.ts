@@ -12,8 +12,6 @@ interface Grid {
   /** The first cell of each row is the name of its region. In the header, it has no meaning. */
   readonly header: TableRow;
   readonly rows: readonly TableRow[];
-  /** Number of regions that both the header and a row name. */
-  readonly matches: number;
 }
 
 /** A cell without a value, as people, R and pandas write it. */
@@ -47,26 +45,18 @@ export function parseLatencyMatrix(text: string, file: string): LatencyMatrix {
     if (!isUnits) all.push(row);
   });
   if (all.length === 0) throw new InvalidValueError("it is empty");
-  const { header, rows } = namedGrid(all, table.comment) ?? unnamedGrid(all);
-  const names = header.cells.slice(1, header.cells.findLastIndex(Boolean) + 1);
+  const { header, rows } = withoutNotes(namedGrid(all, table.comment) ?? unnamedGrid(all));
+  const names = header.cells.slice(1);
   const regions = names.map((name) => name.replace(UNIT, ""));
   const keys = regions.map(keyOf);
-  if (regions.length > REGIONS_MAX)
-    throw new InvalidValueError(
-      `a matrix can have at most ${REGIONS_MAX} regions, got ${regions.length}`,
-    );
-  for (const [index, key] of keys.entries()) {
+  for (const [index, key] of keys.slice(0, REGIONS_MAX + 1).entries()) {
     if (key === "") refuseRow(header, `has no name for column ${index + 2}`);
     if (keys.indexOf(key) < index) refuseRow(header, `names ${quote(regions[index])} twice`);
   }
   const ordered: TableRow[] = [];
   for (const row of rows) {
     const index = keys.indexOf(keyOf(row.cells[0]));
-    // A trailing separator adds no value.
-    const count = Math.max(
-      row.cells.findLastIndex(Boolean),
-      Math.min(row.cells.length - 1, keys.length),
-    );
+    const count = row.cells.length - 1;
     if (index < 0) refuseRow(row, `is for ${quote(row.cells[0])}, which the header does not name`);
     if (ordered[index]) refuseRow(row, `is a second row for ${quote(row.cells[0])}; ${SHAPE}`);
     if (count !== keys.length)
@@ -87,7 +77,10 @@ export function parseLatencyMatrix(text: string, file: string): LatencyMatrix {
 }
 
 /** Finds the row that names the most rows below it. These have their names first or last. */
-function namedGrid(all: readonly TableRow[], comment: TableRow): Grid | undefined {
+function namedGrid(
+  all: readonly TableRow[],
+  comment: TableRow,
+): (Grid & { matches: number }) | undefined {
   const turn = ({ line, cells }: TableRow): TableRow => ({
     line,
     cells: [cells.at(-1)!, ...cells.slice(0, -1)],
@@ -122,7 +115,7 @@ function namedGrid(all: readonly TableRow[], comment: TableRow): Grid | undefine
 }
 
 /** Numbers the regions of a square of values. */
-function unnamedGrid(all: readonly TableRow[]): Omit<Grid, "matches"> {
+function unnamedGrid(all: readonly TableRow[]): Grid {
   const body = all.filter(({ cells }) => cells.every(isValue));
   const size = body[0]?.cells.length ?? 0;
   // pandas numbers the columns.
@@ -131,6 +124,29 @@ function unnamedGrid(all: readonly TableRow[]): Omit<Grid, "matches"> {
     refuseRow(all[0]!, `is no header of regions; ${SHAPE}`);
   const rows = body.map(({ line, cells }, i) => ({ line, cells: [`region ${i + 1}`, ...cells] }));
   return { header: { line: 0, cells: ["", ...rows.map(({ cells }) => cells[0]!)] }, rows };
+}
+
+/** Drops the columns that have only remarks, or neither a name nor a value. */
+function withoutNotes({ header, rows }: Grid): Grid {
+  if (rows.length > REGIONS_MAX)
+    throw new InvalidValueError(
+      `a matrix can have at most ${REGIONS_MAX} regions, got ${rows.length}`,
+    );
+  const keys = new Set(rows.map(({ cells }) => keyOf(cells[0])));
+  const isNote = (column: number): boolean => {
+    const cells = rows.map((row) => row.cells[column] ?? "");
+    const name = header.cells[column];
+    return name
+      ? !keys.has(keyOf(name)) && cells.some(Boolean) && !cells.some(isNumber)
+      : !cells.some(Boolean);
+  };
+  const width = Math.max(...[header, ...rows].map(({ cells }) => cells.length));
+  const notes = Array.from({ length: width }, (_, column) => column > 0 && isNote(column));
+  const strip = (row: TableRow): TableRow => ({
+    ...row,
+    cells: row.cells.filter((_, i) => !notes[i]),
+  });
+  return { header: strip(header), rows: rows.map(strip) };
 }
 
 function latenciesOf(

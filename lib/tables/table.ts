@@ -45,6 +45,9 @@ const SPACED_CELL = /"((?:[^"]|"")*)"(?!\S)|#.*|\{.*|(?:,\s+|\S)+/g;
 /** A comment after a row, unless a quote follows. "Room #5" has none. */
 const COMMENT = /(?: #(?!\d)|\t# )[^"\n]*("?)/g;
 
+/** A spreadsheet's error value at the start of a row, where it would pass for a comment. */
+const SHEET_ERROR = /^#(N\/A|[A-Z/0]+[!?])(?=[,;\t])/gm;
+
 /** Text that a spreadsheet would evaluate, which a negative number is not. */
 const FORMULA = /^(?!-[\d.]+(e[+-]?\d+)?$)\s*[=+\-@]/;
 
@@ -59,8 +62,9 @@ export function readTable(content: string, rate: (table: Table) => number): Tabl
   const text = content
     .replaceAll(/\r\n?/g, "\n")
     .replaceAll(/(?<=^|[,;|\t]) +(?=")/gm, "")
+    .replaceAll(SHEET_ERROR, '"$&"')
     .replaceAll(COMMENT, (comment, quote) => (quote ? comment : ""));
-  if (new RegExp(`(?<![^\n])[^\n]{${LINE_CHARS_MAX}}[^\n]`).test(text))
+  if (new RegExp(`\n[^\n]{${LINE_CHARS_MAX + 1}}`).test(`\n${text}`))
     throw new InvalidValueError(`a line has over ${formatThousands(LINE_CHARS_MAX)} characters`);
   const readings = SEPARATORS.map((separator) => openTable(text, separator)).filter(({ head }) => {
     const belowTitles = head.slice(head.length / 2);

@@ -13,7 +13,8 @@ import type { RunStore } from "./run_store.ts";
 /** Returns the part of a topology that belongs in the run's configuration. */
 export function toStoredTopology(choice: TopologyChoice | undefined): StoredTopology | undefined {
   if (choice?.name !== "file") return choice;
-  return { name: "file", file: choice.file, sha256: sha256(encodeEdges(choice.edges)) };
+  const { name, file, edges } = choice;
+  return { name, file, sha256: sha256(encodeEdges(edges)), edgeCount: edges.length / 2 };
 }
 
 /** Uploads the edge list, if the topology has one. */

@@ -22,9 +22,7 @@ test("no template puts a value after a command, or after an option that takes fr
   const flags = commands
     .flatMap(({ options }) => options)
     .filter((option) => /<[^>]*(file|directory|url|text|json|faults|address)/.test(option.flags))
-    .map(({ long }) => long)
-    // The CSV of an experiment appends its seeds, which are numbers.
-    .filter((flag) => flag !== "--seed");
+    .map(({ long }) => long);
   const names = commands.map((command) => command.name());
   const starts = [
     String.raw`(?<!(Usage|Examples):.*)hearsay (${names.join("|")})\b`,

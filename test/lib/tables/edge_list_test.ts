@@ -88,6 +88,8 @@ test.each([
   ['from,to,text\n1,2,"a\nb"\n# note\n\n2,,c\n', 'line 6 must name two nodes, got "2" and ""'],
   ["from,to\n1,2\n2,NA\n", 'line 3 must name two nodes, got "2" and "NA"'],
   ["from,to\na,b\nb,#N/A\n", "line 3 must name two nodes"],
+  ["from,to\na,b\n#REF!,b\n", 'line 3 must name two nodes, got "#REF!"'],
+  ["1,2\n2,3\n１,3\n", 'line 3 has "１", which may mean "1"'],
   ["from,to,km\na,b,1\nb,c,2\nTotal,,3\n", "line 4 must name two nodes"],
   ["1 2\n2,3\n3,4\n4,5\n", 'line 1 must name two nodes, got "1 2"'],
   ["1 -> 2\n2 -> 3\n", "line 1 must name two nodes"],
@@ -117,7 +119,9 @@ test.each([
   ["a,knows,b\nb,knows,c\nc,knows,a\n", "third column seems to have nodes"],
   ["% bip unweighted\n1 1\n1 2\n", "each column numbers its own kind of nodes"],
   ["from,to\nann,#rain\n#rain,#sun\n", "# starts both comments and labels"],
-  ["Albany,Boston\nboston,Albany\n", '"Boston" and "boston" differ only in letter case'],
+  ["Albany,Boston\nboston,Albany\n", 'line 2 has "boston", which may mean "Boston"'],
+  ["Albany,Boston\nBoston.,Albany\n", 'line 2 has "Boston.", which may mean'],
+  ["Albany,New York\nNew\u00a0York,Albany\n", "line 2 has"],
   [`1 2\n2 ${"3".repeat(100_000)}`, "a line has over 100,000 characters"],
   ["1 2\n2 3\n8 9\n", 'no path leads from "1" to "8", and its 2 parts have 3, 2 nodes'],
 ])("rejects the edge list %#", (text, problem) => {
@@ -139,7 +143,7 @@ describe("parameters", () => {
     ["20 1 2\n40 2 3\n", { source: "2", target: "3" }],
     ["hub 1\n1 2\n", { source: "1", target: "2" }],
     ["8 9\n3 5\n5 7\n", { largest: "true" }],
-    ["ab Ab\nAb AB\n", { caseSensitive: "true" }],
+    ["ab Ab\nAb AB\n", { exact: "true" }],
   ])("reads %j with %j", (text, given) => {
     expect(parseEdgeList(text, given)).toEqual(LINE);
   });
@@ -157,7 +161,7 @@ describe("parameters", () => {
 });
 
 describe("random tables", () => {
-  const LABELS = [
+  const LABELS: ((i: number) => string)[] = [
     (i) => `${i}`,
     (i) => `node${i}`,
     (i) => `Host ${i}`,
@@ -187,14 +191,21 @@ describe("random tables", () => {
       ]),
     );
 
-  function write(pairs, dialect) {
+  function write(
+    pairs: number[][],
+    dialect: typeof dialects extends fc.Arbitrary<infer T> ? T : never,
+  ) {
     const { label, header, separator, quotesAll } = dialect;
     const isSpaced = separator.trim() === "" && separator !== "\t";
     const columns = header ? dialect.columns : dialect.columns.filter((name) => name === "Weight");
-    const attributes = (i) => ({ Id: `${i}`, Weight: `${i},5`, Label: i % 2 ? "" : "a; b" });
+    const attributes = (i: number): Record<string, string> => ({
+      Id: `${i}`,
+      Weight: `${i},5`,
+      Label: i % 2 ? "" : "a; b",
+    });
     const rows = pairs.map((ends, i) => [
       ...ends.map(label),
-      ...columns.map((name) => attributes(i)[name]),
+      ...columns.map((name) => attributes(i)[name]!),
     ]);
     if (header) rows.unshift([...header.split(" "), ...columns]);
     const lines = rows.map((cells) => {

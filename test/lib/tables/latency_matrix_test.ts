@@ -7,9 +7,11 @@ const ROWS_MS = [
   [41, 0, 110],
   [90, 111, 0],
 ];
-const parse = (text) => parseLatencyMatrix(text, "m.csv");
-const withValues = (text, change) => text.replaceAll(/[\d.]+/g, change);
-const eachLine = (change) => PLAIN.replaceAll(/.+/g, (line) => change(line.split(",")).join());
+const parse = (text: string) => parseLatencyMatrix(text, "m.csv");
+const withValues = (change: (ms: number) => string) =>
+  PLAIN.replaceAll(/[\d.]+/g, (ms) => change(Number(ms)));
+const eachLine = (change: (cells: string[]) => unknown[]) =>
+  PLAIN.replaceAll(/.+/g, (line) => change(line.split(",")).join());
 
 test("reads an asymmetric matrix from a spreadsheet, with its rows in any order", () => {
   const text = '# note\r\n"", "Paris, FR" ,b\r\n\r\nb, 3 , 0 # b\r\n"Paris, FR",1,2.5\r\n,,\r\n';
@@ -27,11 +29,11 @@ test.each([
   ["an empty diagonal", PLAIN.replaceAll(",0", ",")],
   ["dashes on the diagonal", PLAIN.replaceAll(",0", ",-")],
   ["NA on the diagonal", PLAIN.replaceAll(",0", ",NA")],
-  ["units", withValues(PLAIN, "$&ms")],
-  ["units after spaces, between spaces", withValues(PLAIN, "$& ms").replaceAll(",", "  ")],
+  ["units", withValues((ms) => `${ms}ms`)],
+  ["units after spaces, between spaces", withValues((ms) => `${ms} ms`).replaceAll(",", "  ")],
   ["one value in seconds", PLAIN.replace("1200", "1.2 s")],
-  ["seconds in the title", `Latency (s)\n${withValues(PLAIN, (ms) => ms / 1000)}`],
-  ["microseconds in the corner", withValues(PLAIN, (ms) => ms * 1000).replace("from", "[µs]")],
+  ["seconds in the title", `Latency (s)\n${withValues((ms) => String(ms / 1000))}`],
+  ["microseconds in the corner", withValues((ms) => String(ms * 1000)).replace("from", "[µs]")],
   ["units in the header", PLAIN.replace(/,north.*/, ",north (ms),east (ms),south (ms)")],
   ["a row of units", PLAIN.replace("\n", "\n,ms,ms,ms\n")],
   ["tabs", PLAIN.replaceAll(",", "\t")],
@@ -42,6 +44,7 @@ test.each([
   ["an empty first column", PLAIN.replaceAll(/.+/g, ",$&")],
   ["titles", `Latencies of 2026,,,\n,,,\nFrom,To,,\n${PLAIN}`],
   ["a region named NA", PLAIN.replaceAll("north", "NA")],
+  ["a column of remarks", eachLine((cells) => [...cells, "note"])],
   ["a header in capitals", PLAIN.replace(/.*/, (header) => header.toUpperCase())],
   ["a header in a comment", `# ${PLAIN}`],
   ["no corner, as in R", PLAIN.replace("from,", "")],
