@@ -214,7 +214,7 @@ describe("random tables", () => {
         [...cells.slice(shift), ...cells.slice(0, shift)]
           .map((cell) => {
             const needsQuotes =
-              cell.includes(separator[0]) || cell.includes('"') || (isSpaced && cell === "");
+              cell.includes(separator[0]!) || cell.includes('"') || (isSpaced && cell === "");
             return quotesAll || needsQuotes ? `"${cell.replaceAll('"', '""')}"` : cell;
           })
           .join(separator) + (dialect.hasTrailingSeparator ? separator : "")
