@@ -100,6 +100,7 @@ function isEdge({ cells }: TableRow, below: readonly TableRow[]): boolean {
   const shapeOf = (label: string): string => label.replaceAll(/\d+([.,]\d+)?/g, "0");
   // Joined files repeat their header.
   const others = below.filter((row) => row.cells[0] !== cells[0] || row.cells[1] !== cells[1]);
+  if (others.length === 0) return !/^(source|from)$/i.test(cells[0]!);
   const shapes = new Set(others.flatMap((row) => row.cells.slice(0, 2).map(shapeOf)));
   const labels = (cells.length > 1 ? cells : cells[0]!.split(/[\s,;|]+/)).slice(0, 2);
   const known = labels.filter((label) => shapes.has(shapeOf(label)));

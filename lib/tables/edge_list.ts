@@ -178,7 +178,8 @@ function doubtAbout(
     return `may be a header or a title, because no other line has ${quote(labels[0])}; ${SKIP}`;
   if (startsWithCounts(labels, ends)) return `may count the nodes and edges; ${SKIP}`;
   if (thirds.size === 0) return undefined;
-  if (cells.length > 2 && rows.length > 2 && rows.every((row, i) => row.cells[i] === cells[0]))
+  const isWide = cells.length > 3 || Number(cells[0]) === 0;
+  if (isWide && rows.length > 2 && rows.every((row, i) => row.cells[i] === cells[0]))
     return "starts an adjacency matrix, instead of one edge per line";
   if (new Set(rows.map(widthOf)).size > 1 && thirds.isSubsetOf(new Set(labels)))
     return "starts an adjacency list, instead of one edge per line";
@@ -194,7 +195,11 @@ function doubtAbout(
     overlap(seconds!, thirds),
     thirds.values().every(isNumeric) ? 0 : overlap(firsts!, thirds),
   );
-  if (firsts!.size > 2 && rival > 0.2 && overlap(firsts!, seconds!) < rival / 4)
+  if (
+    Math.min(firsts!.size, thirds.size) > 2 &&
+    rival > 0.2 &&
+    overlap(firsts!, seconds!) < rival / 4
+  )
     return `starts rows whose third column seems to have nodes; ${CHOOSE}`;
   return undefined;
 }

@@ -98,7 +98,11 @@ test.for<[options: string, summary: string]>([
 });
 
 test.for<[options: string, matrix: string, message: string]>([
-  ["--latency regions.csv", ",a\na,fast", "cannot use --latency regions.csv: line 2: the latency"],
+  [
+    "--latency regions.csv",
+    ",a\na,fast",
+    'cannot use --latency regions.csv: line 2 has "fast" for the latency',
+  ],
   ["--latency regions.csv", "#".repeat(2 ** 20 + 1), "larger than 1 MiB"],
   ["--latency missing.csv", "", "no such file, and not a value such as 50ms"],
   ["--latency 50", "", "needs a unit"],

@@ -128,6 +128,14 @@ test.each([
   expect(() => parseEdgeList(text)).toThrow(problem);
 });
 
+test.each(["a b", "r1 r2\nr1 r2"])("reads %j as one edge, not as a header", (text) => {
+  expect(parseEdgeList(text)).toEqual({ size: 2, edges: [0, 1] });
+});
+
+test.each(["1,0,1\n2,1,1\n2,3,1", "0 1 1\n2 1 1\n3 1 1"])("reads the weighted tree %j", (text) => {
+  expect(parseEdgeList(text).size).toBe(4);
+});
+
 test("reads an edge whose labels recur only after the first 64 KiB", () => {
   const chain = Array.from({ length: 10_000 }, (_, i) => `n${i},n${i + 1},road,`);
   const text = ["Port Said,Cairo,sea,", ...chain, "Cairo,n0,road,"].join("\n");

@@ -1,0 +1,72 @@
+/** Tests edge lists, latency matrices and CSV files through the commands that read and write them. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+
+import { tempDirectory } from "../support/hearsay.ts";
+import { hearsayInProcess } from "./in_process.ts";
+
+async function run(line: string, files: Record<string, string>) {
+  const cwd = tempDirectory();
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(cwd, name), content);
+  const result = await hearsayInProcess(line.split(" "), { cwd });
+  return { ...result, read: (name: string) => readFileSync(join(cwd, name), "utf8") };
+}
+
+test.each([
+  ["time,i,j\n20,1,2\n20,2,3\n40,2,4\n40,3,4\n60,1,4\n60,3,5\n", 5, 6],
+  ["Id,Source,Target,Weight\n0,1,2,1\n1,2,3,1\n2,3,4,1\n3,4,1,1\n4,1,3,1\n", 4, 5],
+  ["\uFEFFSource;Target\r\nnorth;east\r\neast;south\r\nsouth;west\r\nwest;north\r\n", 4, 4],
+  ["1;2;0,5\n2;3;0,5\n3;4;0,5\n4;1;0,5\n1;3;1,5\n", 4, 5],
+  ['"Host 1" 10\n"Host 2" 10\n"Host 2" 20\n"Host 3" 20\n', 5, 4],
+  ["1,2.0\n2,3.0\n3,1.0\n1,3.0\n2,1.0\n", 3, 3],
+])("sim reads the robots and edges of %j", async (text, robots, edges) => {
+  const { stdout } = await run("sim --topology e.csv --json", { "e.csv": text });
+  expect(JSON.parse(stdout)).toMatchObject({ robots, edges });
+});
+
+const ISLANDS = { "e.csv": "x,y,z\n0,8,9\n0,1,2\n0,2,3\n" };
+const LARGEST = "e.csv:source=y:target=z:largest=true";
+
+test("sim names the parameters that an edge list needs, and repeats them in its next command", async () => {
+  const unclear = await run("sim --topology e.csv", ISLANDS);
+  expect(unclear.stderr).toContain('"x", "y", "z"; choose the columns by name or number');
+  const split = await run("sim --topology e.csv:source=y:target=z", ISLANDS);
+  expect(split.stderr).toContain("have 3, 2 nodes; keep the largest with FILE:largest=true");
+  const { stdout } = await run(`sim --topology ${LARGEST}`, ISLANDS);
+  expect(stdout).toMatch(/3 robots[^]*\(2 edges\)/);
+  expect(stdout).toContain(`sim --topology ${LARGEST} --report`);
+});
+
+test("an edge list with parameters is still an input that no output replaces", async () => {
+  const { stderr } = await run("sim --topology e.txt:largest=true --save-failure e.txt", {
+    "e.txt": "1 2",
+  });
+  expect(stderr).toContain("cannot write e.txt: it is an input");
+});
+
+test("a matrix from a spreadsheet gives the same run as the plain one", async () => {
+  const traceOf = async (text: string) => {
+    const { stdout } = await run("sim --latency m.csv --robots 4", { "m.csv": text });
+    return /trace \w+/.exec(stdout)![0];
+  };
+  const plain = await traceOf("from,north,east\nnorth,0,40.5\neast,90,0\n");
+  expect(await traceOf("Ping;;\r\n;North;East\r\nnorth;;40,5 ms\r\neast;90ms;\r\n")).toBe(plain);
+  expect(await traceOf("from,north,east\nnorth,0,90\neast,40.5,0\n")).not.toBe(plain);
+});
+
+test("experiment says what it has read, and writes no text as a formula", async () => {
+  const files = {
+    "=2+2": "1 2\n2 3\n",
+    "noted.mjs": `export default {
+      parameters: { rounds: 2 },
+      start: () => ({ report: () => 1 }),
+      observe: () => () => ({ value: -1.5, note: "=1+1" }),
+    };`,
+  };
+  const options = "--protocol noted.mjs --topology =2+2 --seeds 1 --jobs 1 --out o.csv";
+  const { stdout, read } = await run(`experiment ${options}`, files);
+  expect(stdout).toContain("=2+2 has 3 nodes and 2 edges");
+  expect(read("o.csv")).toMatch(/,"'=2\+2",.*,-1\.5,.*"'=1\+1"/);
+  expect(read("o.curves.csv")).toMatch(/,"'=2\+2",.*,-1\.5\n/);
+});
