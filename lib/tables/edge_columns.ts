@@ -81,7 +81,7 @@ function wordsOf(name: string): string {
 function namedPair(names: readonly string[]): number[] {
   const positions = new Map(names.map((name, column) => [name, column]));
   // A row with a number is more likely an edge, as in "1,Host A,Host B".
-  const pairs = names.some(isNumeric) ? PAIRS.slice(0, 2) : PAIRS;
+  const pairs = names.some((name) => /^[\d ]+$/.test(name)) ? PAIRS.slice(0, 2) : PAIRS;
   const found = pairs.flatMap(([first, second, third]) => {
     const pattern = new RegExp(`^(|.* |node)${first}(| .*|node.*|id)$`);
     return names.flatMap((name, column) => {
@@ -97,14 +97,21 @@ function namedPair(names: readonly string[]): number[] {
 
 /** Checks whether a row starts with labels like those below it, so that it cannot be a title. */
 function isEdge({ cells }: TableRow, below: readonly TableRow[]): boolean {
-  const shapeOf = (label: string): string => label.replaceAll(/\d+([.,]\d+)?/g, "0");
   // Joined files repeat their header.
   const others = below.filter((row) => row.cells[0] !== cells[0] || row.cells[1] !== cells[1]);
-  if (others.length === 0) return !/^(source|from)$/i.test(cells[0]!);
+  // A row on its own is a single edge, or the header of an empty table.
+  if (others.length === 0)
+    return cells.length > 2
+      ? /^[\d{]/.test(cells[2]!)
+      : !cells.some((cell) => /^(source|from)$/i.test(cell));
   const shapes = new Set(others.flatMap((row) => row.cells.slice(0, 2).map(shapeOf)));
   const labels = (cells.length > 1 ? cells : cells[0]!.split(/[\s,;|]+/)).slice(0, 2);
   const known = labels.filter((label) => shapes.has(shapeOf(label)));
   return known.length === 2 || known.some((label) => !/^(|source|target|[\d.]+)$/i.test(label));
+}
+
+function shapeOf(label: string): string {
+  return label.replaceAll(/\d+([.,]\d+)?/g, "0");
 }
 
 /** Checks for a header with unusual names: it names an attribute, or has text above numbers. */
@@ -113,12 +120,7 @@ function isHeader(row: TableRow, below: readonly TableRow[]): boolean {
     (/^\w+$/.test(cell) && ATTRIBUTE.test(wordsOf(cell))) ||
     below.every(({ cells }) => isNumeric(cells[column]));
   if (row.cells[0] === "") return true;
-  return (
-    below.length > 0 &&
-    !isEdge(row, below) &&
-    !row.cells.some(isNumeric) &&
-    row.cells.some(isHeading)
-  );
+  return !isEdge(row, below) && !row.cells.some(isNumeric) && row.cells.some(isHeading);
 }
 
 function asPair([source = -1, target = -1, more]: readonly number[]): [number, number] | undefined {

@@ -68,7 +68,7 @@ export function parseEdgeList(text: string, given: ParameterValues = {}): EdgeLi
   const rows = table.head.filter(({ line }) => line >= layout.firstLine);
   if (/^#\w/m.test(text) && (rows.length === 0 || edges.labels.some((label) => label[0] === "#")))
     throw new InvalidValueError("# starts both comments and labels; put such labels in quotes");
-  if (/^% bip/.test(text))
+  if (text.startsWith("% bip"))
     throw new InvalidValueError("line 1 says that each column numbers its own kind of nodes");
   const isGuess = rows.length > 0 && layout.header === undefined && chosen.length === 0;
   const doubt = isGuess && doubtAbout(rows, edges, table.isSpaced);
@@ -183,8 +183,6 @@ function doubtAbout(
     return "starts an adjacency matrix, instead of one edge per line";
   if (new Set(rows.map(widthOf)).size > 1 && thirds.isSubsetOf(new Set(labels)))
     return "starts an adjacency list, instead of one edge per line";
-  const hasText = (part: readonly string[]): boolean =>
-    !part.every((cell) => isNumeric(cell) || cell[0] === "{");
   if (isSpaced && rows.some((row) => hasText(row.cells.slice(0, 2)) && hasText(row.cells.slice(2))))
     return `starts rows with text after their two nodes; quote labels that contain spaces, or ${CHOOSE}`;
   // Contact lists start with a time, and triples have their relation in the middle.
@@ -202,6 +200,10 @@ function doubtAbout(
   )
     return `starts rows whose third column seems to have nodes; ${CHOOSE}`;
   return undefined;
+}
+
+function hasText(cells: readonly string[]): boolean {
+  return !cells.every((cell) => isNumeric(cell) || cell.startsWith("{"));
 }
 
 /** Returns whether the first pair could be the numbers of nodes and edges in the other pairs. */

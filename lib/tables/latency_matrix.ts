@@ -17,8 +17,8 @@ interface Grid {
 /** A cell without a value, as people, R and pandas write it. */
 const EMPTY = /^(|[-–—x]|n\/?a|nan)$/i;
 
-/** The unit after the name of a region, or in a title. */
-const UNIT = / ?[([](?:in )?(ms|milliseconds|s|sec|seconds|[uµμ]s|microseconds)[)\]]/;
+/** The unit after the name of a region, or in a title: `(s)` or `in seconds`. */
+const UNIT = / ?(?:[([]|\b[Ii]n )(?:in )?(ms|s|sec|[uµμ]s|(?:milli|micro)?seconds)\b[)\]]?/;
 
 /** A number with a decimal point or comma, and its unit. */
 const VALUE = /^((?:\d+(?:[.,]\d*)?|\.\d+)(?:e[+-]?\d+)?)\s*([muμ]?s)?$/;
@@ -65,15 +65,10 @@ export function parseLatencyMatrix(text: string, file: string): LatencyMatrix {
   }
   const missing = regions.find((_, index) => ordered[index] === undefined);
   if (missing) refuseRow(header, `names ${quote(missing)}, which has no row`);
-  const [, titleUnit] =
-    UNIT.exec(
-      all
-        .filter(({ line }) => line < rows[0]!.line)
-        .flatMap(({ cells }) => cells)
-        .join(),
-    ) ?? [];
-  const unitOf = (to: number): string => UNIT.exec(names[to]!)?.[1] ?? titleUnit ?? "ms";
-  return { file, regions, rowsMs: latenciesOf(ordered, regions, unitOf) };
+  const titles = all.filter(({ line }) => line < rows[0]!.line).flatMap(({ cells }) => cells);
+  const titleUnit = UNIT.exec(titles.join())?.[1] ?? "ms";
+  const units = names.map((name) => UNIT.exec(name)?.[1] ?? titleUnit);
+  return { file, regions, rowsMs: latenciesOf(ordered, regions, units) };
 }
 
 /** Finds the row that names the most rows below it. These have their names first or last. */
@@ -81,10 +76,6 @@ function namedGrid(
   all: readonly TableRow[],
   comment: TableRow,
 ): (Grid & { matches: number }) | undefined {
-  const turn = ({ line, cells }: TableRow): TableRow => ({
-    line,
-    cells: [cells.at(-1)!, ...cells.slice(0, -1)],
-  });
   const grids = [...all.slice(0, TITLE_ROWS_MAX), comment].flatMap((header) => {
     const rows = all.filter(({ line }) => line > header.line);
     // R's write.table gives the column of names no cell in the header.
@@ -96,7 +87,8 @@ function namedGrid(
       rows,
     };
     const [corner, ...names] = first.header.cells;
-    if (!names.some(isNumber)) return [first, { header: turn(header), rows: rows.map(turn) }];
+    if (!names.some(isNumber))
+      return [first, { header: withLastFirst(header), rows: rows.map(withLastFirst) }];
     // In a symmetric matrix without names, the first row and column would pass for them.
     const areNames = !isValue(corner!) || (corner === "" && isCounting(header));
     return areNames && names.every(isValue) ? [first] : [];
@@ -112,6 +104,10 @@ function namedGrid(
     })
     .toSorted((a, b) => b.matches - a.matches)
     .find(({ rows, matches }) => matches > rows.length / 2);
+}
+
+function withLastFirst({ line, cells }: TableRow): TableRow {
+  return { line, cells: [cells.at(-1)!, ...cells.slice(0, -1)] };
 }
 
 /** Numbers the regions of a square of values. */
@@ -152,7 +148,7 @@ function withoutNotes({ header, rows }: Grid): Grid {
 function latenciesOf(
   rows: readonly TableRow[],
   regions: readonly string[],
-  unitOf: (to: number) => string,
+  units: readonly string[],
 ): number[][] {
   const cells = rows.map((row) => regions.map((_, to) => row.cells[to + 1] ?? ""));
   const isEmpty = (from: number, to: number): boolean => EMPTY.test(cells[from]![to]!);
@@ -172,7 +168,7 @@ function latenciesOf(
         rows[from]!,
         `${subject}, which may group thousands; write it without a separator, or with fewer decimals`,
       );
-    const ms = millisecondsIn(cell, unitOf(to));
+    const ms = millisecondsIn(cell, units[to]!);
     return ms <= LATENCY_MS_MAX
       ? ms
       : refuseRow(

@@ -3,8 +3,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { tempDirectory } from "../support/hearsay.ts";
+import { hearsay, onSharedRedis, tempDirectory } from "../support/hearsay.ts";
 import { hearsayInProcess } from "./in_process.ts";
+import { freshRun } from "../support/redis.ts";
 
 async function run(line: string, files: Record<string, string>) {
   const cwd = tempDirectory();
@@ -45,11 +46,12 @@ test("an edge list with parameters is still an input that no output replaces", a
   expect(stderr).toContain("cannot write e.txt: it is an input");
 });
 
+const traceOf = async (text: string) => {
+  const { stdout } = await run("sim --latency m.csv --robots 4", { "m.csv": text });
+  return /trace \w+/.exec(stdout)![0];
+};
+
 test("a matrix from a spreadsheet gives the same run as the plain one", async () => {
-  const traceOf = async (text: string) => {
-    const { stdout } = await run("sim --latency m.csv --robots 4", { "m.csv": text });
-    return /trace \w+/.exec(stdout)![0];
-  };
   const plain = await traceOf("from,north,east\nnorth,0,40.5\neast,90,0\n");
   expect(await traceOf("Ping;;\r\n;North;East\r\nnorth;;40,5 ms\r\neast;90ms;\r\n")).toBe(plain);
   expect(await traceOf("from,north,east\nnorth,0,90\neast,40.5,0\n")).not.toBe(plain);
@@ -69,4 +71,16 @@ test("experiment says what it has read, and writes no text as a formula", async 
   expect(stdout).toContain("=2+2 has 3 nodes and 2 edges");
   expect(read("o.csv")).toMatch(/,"'=2\+2",.*,-1\.5,.*"'=1\+1"/);
   expect(read("o.curves.csv")).toMatch(/,"'=2\+2",.*,-1\.5\n/);
+});
+
+test("the summary of a real run says how many robots and edges were read", async () => {
+  const cwd = tempDirectory();
+  writeFileSync(join(cwd, "e.csv"), ISLANDS["e.csv"]);
+  const { stdout } = await hearsay(
+    ["run", ...onSharedRedis(freshRun(), cwd), "--topology", LARGEST],
+    {
+      cwd,
+    },
+  );
+  expect(stdout.replaceAll(/[\s·]+/g, " ")).toContain(`3 robots ${LARGEST} 2 edges`);
 });

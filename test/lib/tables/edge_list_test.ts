@@ -82,6 +82,7 @@ test.each([
 test.each([
   ["# nothing\n", "it has no edges"],
   ["1 1\n", "it has no edges"],
+  ["time,i,j\n", "it has no edges"],
   ["Source,Target\n", "it has no edges"],
   ["[[0,1],[1,2]]", "line 1 must name two nodes"],
   ["1 2\n3\n", 'line 2 must name two nodes, got "3" and ""'],
@@ -168,6 +169,12 @@ describe("parameters", () => {
   });
 });
 
+const attributes = (i: number): Record<string, string> => ({
+  Id: `${i}`,
+  Weight: `${i},5`,
+  Label: i % 2 ? "" : "a; b",
+});
+
 describe("random tables", () => {
   const LABELS: ((i: number) => string)[] = [
     (i) => `${i}`,
@@ -206,11 +213,6 @@ describe("random tables", () => {
     const { label, header, separator, quotesAll } = dialect;
     const isSpaced = separator.trim() === "" && separator !== "\t";
     const columns = header ? dialect.columns : dialect.columns.filter((name) => name === "Weight");
-    const attributes = (i: number): Record<string, string> => ({
-      Id: `${i}`,
-      Weight: `${i},5`,
-      Label: i % 2 ? "" : "a; b",
-    });
     const rows = pairs.map((ends, i) => [
       ...ends.map(label),
       ...columns.map((name) => attributes(i)[name]!),
@@ -232,8 +234,8 @@ describe("random tables", () => {
     return [dialect.title, ...lines].join(gap + dialect.lineEnd);
   }
 
-  test("reads back the graph that was written in any dialect", () => {
-    fc.assert(
+  test("reads back the graph that was written in any dialect", async () => {
+    await fc.assert(
       fc.property(graphs, dialects, (pairs, dialect) => {
         // Nodes appear in ascending order, so both ways of numbering them agree.
         const expected = pairs
@@ -248,16 +250,16 @@ describe("random tables", () => {
     );
   });
 
-  test("gives a graph or a message for any text", () => {
+  test("gives a graph or a message for any text", async () => {
     const unit = fc.constantFrom(
-      ...' \t\n\n,;|"#%{(0123ab',
+      ...' \t\n\n,;|"#%{(0123ab'.split(""),
       "from",
       "to",
       '""',
       "weight",
       "\u2028",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit, size: "medium" }), (text) => {
         try {
           expect(parseEdgeList(text, { largest: "true" }).size).toBeGreaterThan(1);

@@ -35,6 +35,7 @@ test.each([
   ["seconds in the title", `Latency (s)\n${withValues((ms) => String(ms / 1000))}`],
   ["microseconds in the corner", withValues((ms) => String(ms * 1000)).replace("from", "[µs]")],
   ["units in the header", PLAIN.replace(/,north.*/, ",north (ms),east (ms),south (ms)")],
+  ["a unit in words", `Latency in seconds\n${withValues((ms) => String(ms / 1000))}`],
   ["a row of units", PLAIN.replace("\n", "\n,ms,ms,ms\n")],
   ["tabs", PLAIN.replaceAll(",", "\t")],
   ["semicolons and decimal commas", PLAIN.replaceAll(",", ";").replace(".", ",")],
