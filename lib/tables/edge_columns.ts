@@ -120,7 +120,12 @@ function isHeader(row: TableRow, below: readonly TableRow[]): boolean {
     (/^\w+$/.test(cell) && ATTRIBUTE.test(wordsOf(cell))) ||
     below.every(({ cells }) => isNumeric(cells[column]));
   if (row.cells[0] === "") return true;
-  return !isEdge(row, below) && !row.cells.some(isNumeric) && row.cells.some(isHeading);
+  return (
+    below.length > 0 &&
+    !isEdge(row, below) &&
+    !row.cells.some(isNumeric) &&
+    row.cells.some(isHeading)
+  );
 }
 
 function asPair([source = -1, target = -1, more]: readonly number[]): [number, number] | undefined {
