@@ -13,7 +13,7 @@ import {
 } from "../../workbench/checkers/transactions/models.ts";
 import { quote } from "../../lib/format.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
-import { usageError } from "../../lib/platform/user_error.ts";
+import { refuseInvalid, usageError } from "../../lib/platform/user_error.ts";
 import { findFaultPlanProblem } from "../../workbench/maelstrom/network/fault_plan_problem.ts";
 import { TEST_REPLAY, type TestReplay } from "../../workbench/maelstrom/run/case_file.ts";
 import { parseExpectations } from "../../workbench/maelstrom/expectation.ts";
@@ -28,6 +28,7 @@ import { addPlans } from "../../coordinator/settings/faults.ts";
 import { announceReplayedCode, readReplay } from "../shared/read_replay.ts";
 import type { SeedFlags } from "../shared/seed_flags.ts";
 import { MIB, readText } from "../../lib/platform/read_input.ts";
+import { readTable, refuseRow, type TableRow } from "../../lib/tables/table.ts";
 
 export interface TestFlags
   extends
@@ -82,6 +83,8 @@ const RESERVED_NAME = /^(lin-kv|seq-kv|lww-kv|lin-tso|c\d+)$/;
 /** Ample for the most nodes, with long names and comments. */
 const NODE_LIST_BYTES_MAX = MIB;
 
+const NODE_NAME = /^[\p{L}\p{M}\p{N}_.:@-]+$/u;
+
 export function planOf(flags: TestFlags, args: readonly string[], seed: string): TestPlan {
   const nodes = collectNodeNames(flags);
   return {
@@ -133,7 +136,11 @@ function collectNodeNames({
 }: TestFlags): readonly string[] {
   if (nodeCount !== undefined) return Array.from({ length: nodeCount }, (_, i) => `n${i}`);
   const given = nodes?.split(",").map((name) => name.trim()) ?? [];
-  const names = [...(nodesFile === undefined ? [] : readNames(nodesFile)), ...given, ...node];
+  const listed =
+    nodesFile === undefined
+      ? []
+      : refuseInvalid(`the node list ${nodesFile}`, () => readNames(nodesFile));
+  const names = [...listed, ...given, ...node];
   if (names.length === 0 && nodesFile === undefined) return DEFAULT_PLAN.nodes;
   if (names.length === 0 || names.length > NODES_MAX)
     throw usageError(`the number of nodes must be from 1 to ${NODES_MAX}, got ${names.length}`);
@@ -148,19 +155,23 @@ function collectNodeNames({
 
 /** Reads one name per line, or the column of a spreadsheet whose header says that it has the names. */
 function readNames(file: string): string[] {
-  const rows = readText(file, "node list", NODE_LIST_BYTES_MAX)
-    .split(/\r\n?|\n/)
-    .map((line, index) => ({ line, index, cells: cellsOf(line) }))
-    .filter(({ cells }) => cells.some((cell) => cell !== ""));
-  const hasHeader = rows.length > 1 && rows[0]!.cells.filter(isTitle).length === 1;
-  const header = hasHeader ? rows.shift() : undefined;
-  if (header) printNotice(`skipping ${quote(header.line)} in ${file} as a header`);
-  return rows.map(({ line, index, cells }) => {
+  const table = readTable(readText(file, "node list", NODE_LIST_BYTES_MAX), () => 0);
+  const rows: TableRow[] = [];
+  table.forEach((row) =>
+    rows.push(table.isSpaced ? { ...row, cells: [row.cells.join(" ")] } : row),
+  );
+  // Only rows that are no names can be titles above a header.
+  const first = rows.find(({ cells }) => cells.some(isTitle) || NODE_NAME.test(cells.join("")));
+  const header =
+    first !== rows.at(-1) && first?.cells.filter(isTitle).length === 1 ? first : undefined;
+  if (header) printNotice(`skipping line ${header.line} of ${file} as a header`);
+  return rows.slice(rows.indexOf(header!) + 1).map((row) => {
     // Columns with another title are ignored, but not the cells beyond the header.
-    const names = cells.filter((cell, at) => cell !== "" && isTitle(header?.cells[at] ?? "name"));
-    if (names.length === 1 && /^[\p{L}\p{M}\p{N}_.:@-]+$/u.test(names[0]!)) return names[0]!;
-    throw usageError(
-      `cannot use the node list ${file}: line ${index + 1} must have one name (letters, digits and _.:@-) or start with #, got ${quote(line)}`,
+    const names = row.cells.filter((cell, at) => cell && isTitle(header?.cells[at] ?? "name"));
+    if (names.length === 1 && NODE_NAME.test(names[0]!)) return names[0]!;
+    return refuseRow(
+      row,
+      `must have one name (letters, digits and _.:@-) or start with #, got ${quote(row.cells.join())}`,
     );
   });
 }
@@ -168,15 +179,6 @@ function readNames(file: string): string[] {
 /** Returns whether a cell is one of the usual titles of a column of node names. */
 function isTitle(cell: string): boolean {
   return /^((node|host|server)([ _-]?(name|id))?|name|id)s?$/i.test(cell);
-}
-
-/** Splits a line without its comment. Excel may announce the separator in a line of its own. */
-function cellsOf(line: string): string[] {
-  return line
-    .replace(/(^"?|\s)#.*|^sep=.$/, "")
-    .replaceAll(/"([^"]*)"/g, (_, text: string) => text.replaceAll(/[,;\t]/g, " "))
-    .split(/[,;\t]/)
-    .map((cell) => cell.trim());
 }
 
 /**

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import stripJsonComments from "strip-json-comments";
 import type { FaultPlan, Rule } from "../../lib/faults/plan.ts";
 import { networkRules } from "../../lib/faults/network_rules.ts";
 import { refuseInvalid, usageError } from "../../lib/platform/user_error.ts";
@@ -119,24 +120,10 @@ export function readPlan(path: string, parse: PlanParser = parsePlan): FaultPlan
   const text = isPlan ? path : readText(path, "fault plan", PLAN_BYTES_MAX);
   let content: unknown;
   try {
-    content = JSON.parse(replaceControls(withoutComments(text)));
+    content = JSON.parse(replaceControls(stripJsonComments(text, { trailingCommas: true })));
   } catch (error) {
     const reason = `invalid JSON: ${(error as SyntaxError).message}`;
     throw usageError(`cannot use the fault plan ${path}: ${reason}`);
   }
   return refuseInvalid(`the fault plan ${path}`, () => parse(content));
-}
-
-/** Blanks the comments and trailing commas that people type, so that errors keep their positions. */
-function withoutComments(json: string): string {
-  return json
-    .replaceAll(
-      /("(?:[^"\\]|\\.)*"?)|(?:\/\/|#).*|\/\*(?:[^*/]|\*(?!\/)|\/(?!\*))*\*\//g,
-      blankUnlessString,
-    )
-    .replaceAll(/("(?:[^"\\]|\\.)*"?)|,(?=\s*[\]}])/g, blankUnlessString);
-}
-
-function blankUnlessString(match: string, string?: string): string {
-  return string ?? match.replaceAll(/./g, " ");
 }

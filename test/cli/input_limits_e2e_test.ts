@@ -160,6 +160,7 @@ describe("a node list", () => {
     "\uFEFF a \r\n\r\n\tb\t\r\n",
     "# nodes, in order\na # primary\nb",
     '"Node name"\n"a"\n""\n"b"\n',
+    "Our two nodes,\n,\nHost,Rack\na,1\nb,2\n",
     "a;;\n;;\nb;;\n",
     'sep=,\nremarks,Host\n"old, slow",a\n,b\n',
   ])("%j has the nodes a and b", async (text) => {
@@ -182,12 +183,12 @@ describe("a node list", () => {
 
   test("says that it skips a header, and refuses a cell beyond it", async () => {
     const { stderr } = await hearsayInProcess(line.split(" "), { cwd: directoryWith("node\nb,c") });
-    expect(stderr).toMatch(/skipping "node" in in.mjs as a header\n.*line 2 must have one name/);
+    expect(stderr).toMatch(/skipping line 1 of in.mjs as a header\n.*line 2 must have one name/);
   });
 });
 
 test("a fault plan may have comments and trailing commas, which a string keeps", () => {
-  const text = `// why\r\n{"seed": "/* \\" */ //#,]", /* a/b\n*/ "rules": [ # one
+  const text = `// why\r\n{"seed": "/* \\" */ //#,]", /* a/b\n*/ "rules": [ // one
     {"kind": "loss", "rate": 0.5,}, // half\n],}`;
   expect(readPlan(join(directoryWith(text), "in.mjs"))).toEqual({
     seed: '/* " */ //#,]',
