@@ -105,14 +105,18 @@ export class BlockWriter {
   }
 
   #textIndex(text: string): number {
-    return this.#texts.getOrInsertComputed(text, () => this.#messages.texts.push(text) - 1);
+    const known = this.#texts.get(text);
+    if (known !== undefined) return known;
+    this.#texts.set(text, this.#texts.size);
+    return this.#messages.texts.push(text) - 1;
   }
 
   #nameIndex(name: string): number {
-    return this.#names.getOrInsertComputed(name, () => {
-      this.#messages.names.push(name);
-      return this.#names.size;
-    });
+    const known = this.#names.get(name);
+    if (known !== undefined) return known;
+    this.#messages.names.push(name);
+    this.#names.set(name, this.#names.size);
+    return this.#names.size - 1;
   }
 }
 

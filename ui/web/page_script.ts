@@ -101,7 +101,7 @@ function licenseComments(paths: readonly string[]): string {
     const [cwd, name] =
       /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path.replaceAll(sep, "/")) ?? [];
     if (cwd === undefined || licenses.has(name!)) continue;
-    const [file] = globSync("LICENSE*", { cwd });
+    const [file] = globSync("{LICENSE,license}*", { cwd });
     if (file === undefined) throw new Error(`cannot bundle ${name}: it has no license file`);
     // Browsers normalize line endings, after which the script would no longer match its hash.
     licenses.set(name!, readFileSync(join(cwd, file), "utf8").replaceAll("\r", ""));

@@ -13,8 +13,10 @@ import { RunData, type RunMetadata } from "./run.ts";
  * memory.
  */
 export async function unpack(block: Element): Promise<unknown> {
-  const bytes = Uint8Array.fromBase64(block.textContent);
+  const packed = atob(block.textContent);
   block.remove();
+  const bytes = new Uint8Array(packed.length);
+  for (let i = 0; i < packed.length; i++) bytes[i] = packed.charCodeAt(i);
   const plain = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"));
   return new Response(plain).json();
 }

@@ -130,7 +130,9 @@ export class Messages {
   }
 
   #copy(message: number, fromS: number): void {
-    this.#copies.getOrInsert(message, []).push(fromS);
+    const copies = this.#copies.get(message);
+    if (copies === undefined) this.#copies.set(message, [fromS]);
+    else copies.push(fromS);
   }
 
   /**

@@ -77,7 +77,8 @@ export function separateGroups(
 ): RingLayout {
   const sums = new Map<number, { x: number; y: number; length: number }>();
   for (const [robot, group] of groupOf.entries()) {
-    const sum = sums.getOrInsert(group, { x: 0, y: 0, length: 0 });
+    const sum = sums.get(group) ?? { x: 0, y: 0, length: 0 };
+    sums.set(group, sum);
     const x = layout.x[robot]!;
     const y = layout.y[robot]!;
     sum.x += x;

@@ -45,7 +45,9 @@ export class SecretPanel {
   }
 
   add(record: KnownWordsRecord): void {
-    this.#records.getOrInsert(record.node, []).push(record);
+    const records = this.#records.get(record.node) ?? [];
+    this.#records.set(record.node, records);
+    records.push(record);
     if (record.isWinner) this.#winner = record;
   }
 

@@ -32,10 +32,14 @@ export function createSurface(
 ): Drawing {
   let isScheduled = false;
   let colors = new Map<string, string>();
-  const color = (name: string): string =>
-    colors.getOrInsertComputed(name, () =>
-      getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim(),
-    );
+  const color = (name: string): string => {
+    let found = colors.get(name);
+    if (found === undefined) {
+      const style = getComputedStyle(document.documentElement);
+      colors.set(name, (found = style.getPropertyValue(`--${name}`).trim()));
+    }
+    return found;
+  };
   const current = (): Surface | undefined => {
     const context = canvas.getContext("2d");
     if (context === null) return undefined;
