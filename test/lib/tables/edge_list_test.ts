@@ -143,6 +143,11 @@ test("reads an edge whose labels recur only after the first 64 KiB", () => {
   expect(parseEdgeList(text).size).toBe(10_003);
 });
 
+test("reads a line with a space far down in a list with tabs", () => {
+  const chain = Array.from({ length: 10_000 }, (_, i) => `${i}\t${i + 1}\n`);
+  expect(parseEdgeList(`${chain.join("")}0 10001`).size).toBe(10_002);
+});
+
 describe("parameters", () => {
   test.each([
     ["x,y,z\n9,1,2\n9,2,3\n", { source: "Y", target: "z" }],
