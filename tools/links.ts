@@ -9,7 +9,7 @@ import { MANIFEST } from "./entries.ts";
 
 /** Matches a code block, a code span, or an inline link or image whose text may be an image. */
 const CODE_OR_LINK =
-  /^```[^]*?^```|`[^`\n]+`|(!?)\[((?:!\[[^\]]*\]\([^)]*\)|`[^`]*`|[^[\]])*)\]\(([^)\s]+)\)/gm;
+  /^```[^]*?^```|`[^`\n]+`|(!?)\[((?:!\[[^\]]*\]\([^)]*\)|`[^`]*`|[^[\]`])*)\]\(([^)\s]+)\)/gm;
 
 /** The repository's web address, or `undefined` until package.json has a `repository`. */
 export const REPOSITORY_URL: string | undefined = repositoryUrlOf(MANIFEST.repository);

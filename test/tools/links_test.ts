@@ -24,6 +24,11 @@ it("removes links to unpublished files if the repository's address is unknown", 
   );
 });
 
+it("leaves an unclosed bracket before many code spans as it is", () => {
+  const page = `[${" `a`".repeat(100)}`;
+  expect(withoutDeadLinks(page, "docs/a.md", isPublished, undefined)).toBe(page);
+});
+
 it("rejects a repository that would yield dead links", () => {
   expect(repositoryUrlOf({ url: "git+https://example.com/r.git" })).toBe("https://example.com/r");
   for (const repository of ["owner/name", { url: "git+ssh://git@example.com/r.git" }])
