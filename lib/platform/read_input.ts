@@ -10,6 +10,7 @@ import {
   openSync,
   readFileSync,
   readSync,
+  type Stats,
   statSync,
 } from "node:fs";
 import { Socket } from "node:net";
@@ -28,6 +29,9 @@ const CHUNK_BYTES = 64 * 1024;
 
 /** The first byte of a gzip file, which is a control character and so never starts a text. */
 const GZIP_FIRST_BYTE = 0x1f;
+
+/** A pipe delivers its bytes once to a process, whereas an experiment reads them for each combination. */
+const drainedPipes = new Map<string, Buffer>();
 
 const NOT_UTF8 = "it is not UTF-8 text; save it as UTF-8";
 
@@ -120,6 +124,17 @@ function readBounded(path: string, bytesMax: number): Buffer {
   const stats = statSync(path);
   if (stats.size > bytesMax) throw tooLarge(bytesMax);
   if (stats.isFile() && stats.size > 0) return readFileSync(path);
+  const bytes = drainedPipes.get(versionOf(stats)) ?? drain(path, bytesMax);
+  drainedPipes.set(versionOf(statSync(path)), bytes);
+  return bytes;
+}
+
+/** Identifies a pipe until it is written to again. */
+function versionOf({ dev, ino, mtimeMs }: Stats): string {
+  return `${dev}:${ino}:${mtimeMs}`;
+}
+
+function drain(path: string, bytesMax: number): Buffer {
   const file = openSync(path, "r");
   try {
     const buffer = Buffer.alloc(CHUNK_BYTES);
