@@ -158,7 +158,7 @@ function readNames(file: string): string[] {
   const table = readTable(readText(file, "node list", NODE_LIST_BYTES_MAX), () => 0);
   const rows: TableRow[] = [];
   table.forEach((row) =>
-    rows.push(table.isSpaced ? { ...row, cells: [row.cells.join(" ")] } : row),
+    rows.push(table.separator === " " ? { ...row, cells: [row.cells.join(" ")] } : row),
   );
   // Only rows that are no names can be titles above a header.
   const first = rows.find(({ cells }) => cells.some(isTitle) || NODE_NAME.test(cells.join("")));

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Table, type TableRow, TITLE_ROWS_MAX } from "./table.ts";
+import { isCounting, type Table, type TableRow, TITLE_ROWS_MAX } from "./table.ts";
 
 export interface EdgeLayout {
   readonly header: TableRow | undefined;
@@ -20,7 +20,7 @@ export interface EdgeLayout {
 const PAIRS =
   `source target,from to,source destination,source dest,source sink,src dst,src dest,src tgt,
 src trg,origin destination,origin dest,sender receiver,sender recipient,parent child,ego alter,head tail,
-i j,u v,1 2 3,a b c,start end`
+von nach,quelle ziel,source cible,origen destino,i j,u v,1 2 3,a b c,start end`
     .split(/,\n?/)
     .map((pair) => pair.split(" "));
 
@@ -35,12 +35,16 @@ export function isNumeric(cell: string | undefined): boolean {
 
 /** @param chosen The names of the two columns, or their numbers from 1, if the user has given them. */
 export function findLayout(table: Table, chosen: readonly string[]): EdgeLayout {
-  const { head, comment, isSpaced } = table;
+  const { head, comment } = table;
+  const isSpaced = table.separator === " ";
   const width = head[Math.floor(head.length * 0.75)]?.cells.length ?? 0;
   const below = ({ line }: TableRow): TableRow[] => head.filter((row) => row.line > line);
-  // R's write.table numbers the rows, and gives that column no cell in the header.
+  // R and pandas may number the rows, and give that column no cell in the header.
   const lacksCorner = (row: TableRow): boolean =>
-    row.cells.length === width - 1 && below(row).every(({ cells }, i) => cells[0] === `${i + 1}`);
+    row.cells.length === width - 1 &&
+    row !== comment &&
+    isCounting(below(row).map(({ cells }) => cells[0]!)) &&
+    below(row).some(({ cells }) => cells.at(-1));
   const fits = ({ cells }: TableRow): boolean =>
     cells.length === width && cells.filter(Boolean).length > 1;
   const rows = head.slice(0, TITLE_ROWS_MAX);
@@ -59,7 +63,12 @@ export function findLayout(table: Table, chosen: readonly string[]): EdgeLayout 
     // A sentence in a title or a comment can have the same words as a header.
     if (cells.length !== width && (isSpaced || row === comment)) continue;
     if (row === comment && isSpaced && !isByName && columns[1]! - columns[0]! !== 1) continue;
-    if (asPair(columns)) return layoutBelow({ ...row, cells }, columns);
+    if (!asPair(columns)) continue;
+    // The cell without a name may just as well be the last, as the weight in "1,2,5" and "2,3,5".
+    const seconds = below(row).map((each) => each.cells[1]);
+    const mayBeRing = seconds.every(isNumeric) && new Set(seconds).size > seconds.length / 2;
+    const isUnclear = cells !== row.cells && !row.isSetOff && mayBeRing;
+    return layoutBelow({ ...row, cells }, isUnclear ? [] : columns);
   }
   const first = rows.find(
     (row) => fits(row) || isEdge(row, below(row)) || (width > 2 && lacksCorner(row)),
@@ -89,10 +98,14 @@ function namedPair(names: readonly string[]): number[] {
       const other = positions.get(before + second + after);
       if (!match || other === undefined || positions.has(before + third + after)) return [];
       const isPlain = /^( |node|vertex|id)*$/.test(before + after);
-      return ATTRIBUTE.test(name) ? [] : [{ columns: [column, other], isPlain }];
+      return ATTRIBUTE.test(name) ? [] : [{ columns: [column, other], isPlain, first }];
     });
   });
-  return (found.length === 1 ? found[0] : found.find(({ isPlain }) => isPlain))?.columns ?? [];
+  const best = found.length === 1 ? found[0] : found.find(({ isPlain }) => isPlain);
+  // Beside person1 and person2, from and to may be years.
+  const hasRival =
+    best?.first === "from" && found.some(({ first }) => !/^(from|start)$/.test(first!));
+  return best && !hasRival ? best.columns : [];
 }
 
 /** Checks whether a row starts with labels like those below it, so that it cannot be a title. */

@@ -8,7 +8,7 @@ import { formatList, formatThousands, quote } from "../format.ts";
 import { type ParameterValues, resolveParameters } from "../gossip/parameters.ts";
 import { Graph } from "../gossip/topology.ts";
 import { type EdgeLayout, findLayout, isNumeric } from "./edge_columns.ts";
-import { readTable, refuseRow, type Table, type TableRow } from "./table.ts";
+import { isCounting, readTable, refuseRow, type Table, type TableRow } from "./table.ts";
 
 export interface EdgeList {
   /** Number of nodes. */
@@ -35,17 +35,15 @@ const NODES_MAX = 10_000_000;
 /** An arrow, a label with its separator, or a piece of a tuple, a dictionary or JSON. */
 const NOT_A_LABEL = /^(--|<?->)$|[,;]$|(^|\s)\{|^\[\[|^\([^)]*$/;
 
-/** An empty cell, or what spreadsheets, databases and pandas write instead. */
-const MISSING = /^(|-|NaN|NULL|\\N|n\/a|#?N\/A|#[A-Z/0]+[!?])$/;
+/** What spreadsheets, databases, R and pandas write for a missing value, or before a sum. */
+const PLACEHOLDER = /^(-|NaN|nan|NULL|null|None|<?NA>?|\\N|n\/a|#?N\/A|#NV|#[A-Z/0]+[!?]|Total)$/;
 
 /** A whole number that has passed through floating point. "1.000" may be a thousand. */
 const WHOLE_FLOAT = /^\d+(\.00?|\.0{4,}|(\.\d+)?e\+\d+)$/i;
 
-const CHOOSE = "choose the columns by name or number, as in FILE:source=1:target=2";
 const EVEN =
   "write one edge per line, quote labels that contain the separator, and start notes with #";
-const EXACT =
-  "use the same letter case, spaces and periods, or keep them apart with FILE:exact=true";
+const EXACT = "correct it, or take all labels as they are with FILE:exact=true";
 const SKIP = "start it with #, or move it down if it is an edge";
 
 /**
@@ -66,12 +64,15 @@ export function parseEdgeList(text: string, given: ParameterValues = {}): EdgeLi
   const layout = findLayout(table, chosen);
   const edges = readEdges(table, layout, exact);
   const rows = table.head.filter(({ line }) => line >= layout.firstLine);
-  if (/^#\w/m.test(text) && (rows.length === 0 || edges.labels.some((label) => label[0] === "#")))
-    throw new InvalidValueError("# starts both comments and labels; put such labels in quotes");
+  const hashtag = findHashtag(text, table, edges.labels);
+  if (hashtag)
+    throw new InvalidValueError(
+      `${quote(hashtag)} may start a row or a comment; put a label in quotes, or a space after #`,
+    );
   if (text.startsWith("% bip"))
     throw new InvalidValueError("line 1 says that each column numbers its own kind of nodes");
   const isGuess = rows.length > 0 && layout.header === undefined && chosen.length === 0;
-  const doubt = isGuess && doubtAbout(rows, edges, table.isSpaced);
+  const doubt = isGuess && doubtAbout(rows, edges, table.separator === " ", largest);
   if (doubt) refuseRow(rows[0]!, doubt);
   return connectedGraph(edges, largest);
 }
@@ -102,7 +103,7 @@ function readEdges(
 ): LabeledEdges {
   if (columns === undefined) {
     const names = header!.cells.map((name) => quote(name));
-    refuseRow(header!, `does not tell the nodes among ${formatList(names, 20)}; ${CHOOSE}`);
+    refuseRow(header!, `does not tell the nodes among ${formatList(names, 20)}; ${choose(1, 2)}`);
   }
   const edges: LabeledEdges = { labels: [], ends: [], thirds: new Set() };
   const indexes = new Map<string, number>();
@@ -110,7 +111,9 @@ function readEdges(
   const indexOf = (cell: string, row: TableRow): number => {
     let index = indexes.get(cell);
     if (index !== undefined) return index;
-    if (MISSING.test(cell) || (!header && NOT_A_LABEL.test(cell))) return -1;
+    if (cell === "" || (!header && NOT_A_LABEL.test(cell))) return -1;
+    if (!exact && PLACEHOLDER.test(cell))
+      refuseRow(row, `has ${quote(cell)}, which may be no node; ${EXACT}`);
     if (indexes.size >= NODES_MAX) refuseRow(row, `exceeds ${formatThousands(NODES_MAX)} nodes`);
     const label = WHOLE_FLOAT.test(cell) ? `${Number(cell)}` : cell.normalize();
     // Single letters differ in case on purpose.
@@ -134,11 +137,11 @@ function readEdges(
     if (from === header?.cells[columns[0]] && to === header.cells[columns[1]] && !isNumeric(to))
       return;
     const ends = [indexOf(from, row), indexOf(to, row)];
-    if (ends.includes(-1) || (from === "NA" && isNumeric(to)) || (to === "NA" && isNumeric(from)))
+    if (ends.includes(-1))
       refuseRow(row, `must name two nodes, got ${quote(from)} and ${quote(to)}`);
     model ??= row;
     // A label may have been split, and an adjacency list would lose most of its edges.
-    const mayBeShort = header && !table.isSpaced && widthOf(row) <= header.cells.length;
+    const mayBeShort = header && table.separator !== " " && widthOf(row) <= header.cells.length;
     if (cells.length !== model.cells.length && widthOf(row) !== widthOf(model) && !mayBeShort)
       refuseRow(
         row,
@@ -161,45 +164,72 @@ function widthOf({ cells }: TableRow): number {
   return dictionary < 0 ? cells.findLastIndex(Boolean) + 1 : dictionary;
 }
 
+/** Returns a label such as #rain that has turned its row into a comment. #7 may be a disabled edge. */
+function findHashtag(
+  text: string,
+  { separator }: Table,
+  labels: readonly string[],
+): string | undefined {
+  const hasOthers = labels.length === 0 || labels.some((label) => label.startsWith("#"));
+  if (separator === " " && !hasOthers) return undefined;
+  const known = new Set(labels);
+  // A comment above the first row may be a header.
+  const body = text.slice(hasOthers ? 0 : text.search(/^[^#]/m));
+  const starts = body.matchAll(new RegExp(`^#(\\p{L}[^\\s${separator}]*)[${separator}]`, "gmu"));
+  return starts.find(([, word]) => hasOthers || !known.has(word!))?.[0];
+}
+
 /** Says why the first two columns of a table without a header may not be its edges. */
 function doubtAbout(
   rows: readonly TableRow[],
   { labels, ends, thirds }: LabeledEdges,
   isSpaced: boolean,
+  largest: boolean,
 ): string | undefined {
   const { cells } = rows[0]!;
-  const [isFromNew, isToNew] = [0, 1].map(
-    (end) => ends.length > 2 && !ends.includes(ends[end]!, 2),
-  );
-  const areNumbers = labels.slice(2).every(isNumeric);
-  // "Table 1" is the only text above numbers, and pandas numbers the columns even above names.
-  const isOdd = isNumeric(labels[0]) !== isNumeric(labels[2]);
-  if (isFromNew && (areNumbers ? isOdd && labels.length > 2 : isToNew))
-    return `may be a header or a title, because no other line has ${quote(labels[0])}; ${SKIP}`;
-  if (startsWithCounts(labels, ends)) return `may count the nodes and edges; ${SKIP}`;
-  if (thirds.size === 0) return undefined;
-  const isWide = cells.length > 3 || Number(cells[0]) === 0;
+  const isWide = cells.length > 3 || (cells.length > 2 && Number(cells[0]) === 0);
   if (isWide && rows.length > 2 && rows.every((row, i) => row.cells[i] === cells[0]))
     return "starts an adjacency matrix, instead of one edge per line";
   if (new Set(rows.map(widthOf)).size > 1 && thirds.isSubsetOf(new Set(labels)))
     return "starts an adjacency list, instead of one edge per line";
+  const partner = thirds.size > 2 && partnerOfThird({ labels, ends, thirds }, rows);
+  if (partner) return `starts rows whose third column seems to have nodes; ${choose(partner, 3)}`;
+  const [isFromNew, isToNew] = [0, 1].map(
+    (end) => ends.length > 2 && !ends.includes(ends[end]!, 2),
+  );
+  // "Table 1" is the only text above numbers, and pandas numbers the columns even above names.
+  const isOdd = labels.length > 2 && isNumeric(labels[0]) !== isNumeric(labels[2]);
+  if (isFromNew && (labels.slice(2).every(isNumeric) ? isOdd : isToNew && !largest))
+    return `may be a header or a title, because no other line has ${quote(labels[0])}; ${SKIP}`;
+  if (startsWithCounts(labels, ends)) return `may count the nodes and edges; ${SKIP}`;
   if (isSpaced && rows.some((row) => hasText(row.cells.slice(0, 2)) && hasText(row.cells.slice(2))))
-    return `starts rows with text after their two nodes; quote labels that contain spaces, or ${CHOOSE}`;
-  // Contact lists start with a time, and triples have their relation in the middle.
+    return `starts rows with text after their two nodes; quote labels that contain spaces, or ${choose(1, 2)}`;
+  return undefined;
+}
+
+/**
+ * Returns 1 or 2 if that column shares far more labels with the third than with the other. Contact
+ * lists start with a time, data frames with a row number, and triples have their relation in the middle.
+ */
+function partnerOfThird(
+  { labels, ends, thirds }: LabeledEdges,
+  rows: readonly TableRow[],
+): number | undefined {
   const [firsts, seconds] = [0, 1].map(
     (end) => new Set(ends.filter((_, i) => i % 2 === end).map((index) => labels[index]!)),
-  );
-  const rival = Math.max(
-    overlap(seconds!, thirds),
-    thirds.values().every(isNumeric) ? 0 : overlap(firsts!, thirds),
-  );
-  if (
-    Math.min(firsts!.size, thirds.size) > 2 &&
-    rival > 0.2 &&
-    overlap(firsts!, seconds!) < rival / 4
-  )
-    return `starts rows whose third column seems to have nodes; ${CHOOSE}`;
-  return undefined;
+  ) as [Set<string>, Set<string>];
+  const edgeCount = ends.length / 2;
+  // The weights of a star may happen to be the numbers of its leaves.
+  if (firsts.size <= 2 && seconds.size === edgeCount) return undefined;
+  const isIndex =
+    isCounting(rows.map(({ cells }) => cells[0]!)) && edgeCount > seconds.union(thirds).size + 1;
+  const threshold = Math.max(0.2, isIndex ? 0 : 4 * overlap(firsts, seconds));
+  if (overlap(seconds, thirds) > threshold) return 2;
+  return !thirds.values().every(isNumeric) && overlap(firsts, thirds) > threshold ? 1 : undefined;
+}
+
+function choose(source: number, target: number): string {
+  return `choose the columns by name or number, as in FILE:source=${source}:target=${target}`;
 }
 
 function hasText(cells: readonly string[]): boolean {

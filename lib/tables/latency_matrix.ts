@@ -6,7 +6,7 @@
 import { InvalidValueError } from "../errors.ts";
 import { formatThousands, pluralize, quote } from "../format.ts";
 import { LATENCY_MS_MAX, type LatencyMatrix, REGIONS_MAX } from "../gossip/network.ts";
-import { readTable, refuseRow, type TableRow, TITLE_ROWS_MAX } from "./table.ts";
+import { isCounting, readTable, refuseRow, type TableRow, TITLE_ROWS_MAX } from "./table.ts";
 
 interface Grid {
   /** The first cell of each row is the name of its region. In the header, it has no meaning. */
@@ -17,17 +17,18 @@ interface Grid {
 /** A cell without a value, as people, R and pandas write it. */
 const EMPTY = /^(|[-–—x]|n\/?a|nan)$/i;
 
-/** The unit after the name of a region, or in a title: `(s)` or `in seconds`. */
-const UNIT = / ?(?:[([]|\b[Ii]n )(?:in )?(ms|s|sec|[uµμ]s|(?:milli|micro)?seconds)\b[)\]]?/;
+/** The unit in a title or after a region's name: `(s)`, `in seconds` or `_us`, but not `Region(s)`. */
+const UNIT =
+  /(?:(?:^| |(?<=latency|delay|rtt|ping))[([](?:in |en )?|[([](?=ms)|_|\b[ie]n |[:,] )([mnuµμ]?s|sec|(?:milli|micro)?(?:second|sekunde)e?[ns])(?:[)\]]|(?=[,;.]|\s*$))/im;
 
 /** A number with a decimal point or comma, and its unit. */
-const VALUE = /^((?:\d+(?:[.,]\d*)?|\.\d+)(?:e[+-]?\d+)?)\s*([muμ]?s)?$/;
+const VALUE = /^((?:\d+(?:[.,]\d*)?|\.\d+)(?:e[+-]?\d+)?)\s*([mnuμ]?s)?$/i;
 
 const SHAPE =
   "a matrix has one row and one column for each region, under a header such as from,east,west";
 
-/** A number whose comma may just as well group thousands. */
-const THOUSANDS = /^[1-9]\d{0,2},\d{3}(?!\d)/;
+/** A separator that can only group thousands, because it is a space or precedes the decimal mark. */
+const GROUPING = /\.(?=\d{3},)|,(?=\d{3}\.)|(?<=\d) (?=\d{3})/g;
 
 /**
  * Parses a matrix whose header names the regions. Each further row names a region, and has the
@@ -38,7 +39,12 @@ const THOUSANDS = /^[1-9]\d{0,2},\d{3}(?!\d)/;
 export function parseLatencyMatrix(text: string, file: string): LatencyMatrix {
   // Between spaces, a unit would be a cell of its own.
   const joined = text.replaceAll(/(?<=\d) (?=[muµμ]?s\b)/g, "");
-  const table = readTable(joined, (each) => namedGrid(each.head, each.comment)?.matches ?? 0);
+  const table = readTable(
+    joined,
+    ({ head, comment }) =>
+      namedGrid(head, comment)?.matches ??
+      head.filter(({ cells }) => cells.every(isValue)).length / (head.length + 1),
+  );
   const all: TableRow[] = [];
   table.forEach((row) => {
     const isUnits = row.cells.every((cell) => /^(|-|\(?ms\)?)$/.test(cell));
@@ -53,22 +59,25 @@ export function parseLatencyMatrix(text: string, file: string): LatencyMatrix {
     if (key === "") refuseRow(header, `has no name for column ${index + 2}`);
     if (keys.indexOf(key) < index) refuseRow(header, `names ${quote(regions[index])} twice`);
   }
+  const isStaircase = rows.every(
+    ({ cells }, i) => cells.length === i + 2 && keyOf(cells[0]) === keys[i],
+  );
   const ordered: TableRow[] = [];
   for (const row of rows) {
     const index = keys.indexOf(keyOf(row.cells[0]));
     const count = row.cells.length - 1;
     if (index < 0) refuseRow(row, `is for ${quote(row.cells[0])}, which the header does not name`);
     if (ordered[index]) refuseRow(row, `is a second row for ${quote(row.cells[0])}; ${SHAPE}`);
-    if (count !== keys.length)
+    if (count !== keys.length && !isStaircase)
       refuseRow(row, `has ${pluralize(count, "value")} for ${pluralize(keys.length, "region")}`);
     ordered[index] = row;
   }
   const missing = regions.find((_, index) => ordered[index] === undefined);
   if (missing) refuseRow(header, `names ${quote(missing)}, which has no row`);
-  const titles = all.filter(({ line }) => line < rows[0]!.line).flatMap(({ cells }) => cells);
-  const titleUnit = UNIT.exec(titles.join())?.[1] ?? "ms";
+  const titles = text.split(/\r\n?|\n/, rows[0]!.line - 1).filter((_, i) => i + 1 !== header.line);
+  const titleUnit = UNIT.exec([header.cells[0], ...titles].join("\n"))?.[1] ?? "ms";
   const units = names.map((name) => UNIT.exec(name)?.[1] ?? titleUnit);
-  return { file, regions, rowsMs: latenciesOf(ordered, regions, units) };
+  return { file, regions, rowsMs: latenciesOf(ordered, regions, units, table.separator) };
 }
 
 /** Finds the row that names the most rows below it. These have their names first or last. */
@@ -80,7 +89,7 @@ function namedGrid(
     const rows = all.filter(({ line }) => line > header.line);
     // R's write.table gives the column of names no cell in the header.
     const lacksCorner =
-      header.cells.length + 1 === rows[0]?.cells.length &&
+      header.cells.length + 1 === rows.at(-1)?.cells.length &&
       rows.some(({ cells }) => keyOf(cells[0]) === keyOf(header.cells[0]));
     const first = {
       header: lacksCorner ? { ...header, cells: ["", ...header.cells] } : header,
@@ -90,7 +99,7 @@ function namedGrid(
     if (!names.some(isNumber))
       return [first, { header: withLastFirst(header), rows: rows.map(withLastFirst) }];
     // In a symmetric matrix without names, the first row and column would pass for them.
-    const areNames = !isValue(corner!) || (corner === "" && isCounting(header));
+    const areNames = !isValue(corner!) || (corner === "" && isCounting(names));
     return areNames && names.every(isValue) ? [first] : [];
   });
   return grids
@@ -112,10 +121,14 @@ function withLastFirst({ line, cells }: TableRow): TableRow {
 
 /** Numbers the regions of a square of values. */
 function unnamedGrid(all: readonly TableRow[]): Grid {
-  const body = all.filter(({ cells }) => cells.every(isValue));
+  const hasNames =
+    !isValue(all.at(-1)!.cells[0]!) && all.every(({ cells }) => cells.slice(1).every(isValue));
+  const body = hasNames
+    ? all.map(({ line, cells }) => ({ line, cells: cells.slice(1) }))
+    : all.filter(({ cells }) => cells.every(isValue));
   const size = body[0]?.cells.length ?? 0;
   // pandas numbers the columns.
-  if (body.length === size + 1 && isCounting(body[0]!)) body.shift();
+  if (body.length === size + 1 && isCounting(body[0]!.cells)) body.shift();
   if (size < 2 || body.length !== size || body[1]!.cells[0] === "")
     refuseRow(all[0]!, `is no header of regions; ${SHAPE}`);
   const rows = body.map(({ line, cells }, i) => ({ line, cells: [`region ${i + 1}`, ...cells] }));
@@ -149,40 +162,54 @@ function latenciesOf(
   rows: readonly TableRow[],
   regions: readonly string[],
   units: readonly string[],
+  separator: string,
 ): number[][] {
-  const cells = rows.map((row) => regions.map((_, to) => row.cells[to + 1] ?? ""));
+  const cells = rows.map((row) =>
+    regions.map((_, to) => (row.cells[to + 1] ?? "").normalize("NFKC")),
+  );
   const isEmpty = (from: number, to: number): boolean => EMPTY.test(cells[from]![to]!);
   const isTriangle = cells.every((row, a) =>
     row.every((_, b) => a === b || isEmpty(a, b) !== isEmpty(b, a)),
   );
-  const hasDecimalCommas = cells
-    .flat()
-    .some((cell) => /^\d+,[^.]*$/.test(cell) && !THOUSANDS.test(cell));
+  const isDecimal = (mark: string): boolean =>
+    cells.flat().some((cell) => cell.includes(mark) && groupsThousands(cell) === undefined);
+  // A sheet with semicolons comes from a country in which points group thousands.
+  const decimalMark = isDecimal(",") ? "," : isDecimal(".") || separator !== ";" ? "." : "";
   const latencyOf = (from: number, to: number): number => {
     if (isEmpty(from, to) && (from === to || isTriangle))
       return from === to ? 0 : latencyOf(to, from);
     const cell = cells[from]![to]!;
     const subject = `has ${quote(cell)} for the latency to ${quote(regions[to])}`;
-    if (hasDecimalCommas ? /\.\d{3}/.test(cell) : /,\d{3}/.test(cell))
+    if (![undefined, decimalMark].includes(groupsThousands(cell)))
       refuseRow(
         rows[from]!,
-        `${subject}, which may group thousands; write it without a separator, or with fewer decimals`,
+        `${subject}, which may group thousands; add a decimal, or remove the mark`,
       );
     const ms = millisecondsIn(cell, units[to]!);
-    return ms <= LATENCY_MS_MAX
-      ? ms
-      : refuseRow(
-          rows[from]!,
-          `${subject}, which must be from 0 to ${formatThousands(LATENCY_MS_MAX)} ms`,
-        );
+    if (ms <= LATENCY_MS_MAX) return ms;
+    const problem =
+      ms > 0 ? `exceeds ${formatThousands(LATENCY_MS_MAX)} ms` : "is not a number of ms, s or us";
+    return refuseRow(rows[from]!, `${subject}, which ${problem}`);
   };
   return cells.map((row, from) => row.map((_, to) => latencyOf(from, to)));
 }
 
+/** Returns the comma or point in a number such as 1,200, in which it need not be decimal. */
+function groupsThousands(cell: string): string | undefined {
+  return /^[1-9]\d{0,2}([.,])\d{3}(?![\d.,])/.exec(cell)?.[1];
+}
+
 /** Returns NaN for any other text than a number with an optional unit. */
 function millisecondsIn(cell: string, defaultUnit: string): number {
-  const [, amount, unit = defaultUnit] = VALUE.exec(cell.normalize("NFKC").toLowerCase()) ?? [];
-  const factor = unit.startsWith("s") ? 1000 : /^m(s|il)/.test(unit) ? 1 : 0.001;
+  const [, amount, unit = defaultUnit] =
+    VALUE.exec(cell.normalize("NFKC").replaceAll(GROUPING, "")) ?? [];
+  const factor = /^s/i.test(unit)
+    ? 1000
+    : /^m(s|il)/i.test(unit)
+      ? 1
+      : /^n/i.test(unit)
+        ? 1e-6
+        : 0.001;
   const value = Number(amount?.replace(",", "."));
   return factor === 1 ? value : Number((value * factor).toPrecision(15));
 }
@@ -195,12 +222,12 @@ function isValue(cell: string): boolean {
   return EMPTY.test(cell) || isNumber(cell);
 }
 
-function isCounting({ cells }: TableRow): boolean {
-  return cells
-    .filter(Boolean)
-    .every((cell, i, [first]) => /^[01]$/.test(first!) && cell === `${Number(first) + i}`);
-}
-
 function keyOf(name = ""): string {
-  return name.replace(UNIT, "").normalize("NFKC").toLowerCase();
+  // R replaces punctuation in a header with points, and calls unnamed columns V1, V2 and so on.
+  return name
+    .replace(UNIT, "")
+    .normalize("NFKC")
+    .toLowerCase()
+    .replaceAll(/[ _-]/g, ".")
+    .replace(/^v(?=\d+$)/, "");
 }

@@ -12,11 +12,13 @@ export interface TableRow {
   /** The number of the line in which it starts. */
   readonly line: number;
   readonly cells: readonly string[];
+  /** Whether it starts with a quote or a space, as the headers of R and of a printed data frame do. */
+  readonly isSetOff?: boolean;
 }
 
 export interface Table {
-  /** Whether any white space separates the cells, so that none can be empty. */
-  readonly isSpaced: boolean;
+  /** A space stands for any white space, between which no cell can be empty. */
+  readonly separator: string;
   /** The first rows, from which a reader can tell the layout. */
   readonly head: readonly TableRow[];
   /** The last comment above the first row, which is where NumPy and SNAP put a header. */
@@ -41,6 +43,9 @@ const LINE_CHARS_MAX = 100_000;
 
 /** A cell between spaces. NetworkX's dictionary is one, as is a tuple, whose spaces follow commas. */
 const SPACED_CELL = /"((?:[^"]|"")*)"(?!\S)|#.*|\{.*|(?:,\s+|\S)+/g;
+
+/** An empty cell, or a piece of the rule that Markdown, psql and PowerShell draw below a header. */
+const BLANK = /^(:?--[-+:]*)?$/;
 
 /** A comment after a row, unless a quote follows. "Room #5" has none. */
 const COMMENT = /(?: #(?!\d)|\t# )[^"\n]*("?)/g;
@@ -78,6 +83,11 @@ export function refuseRow({ line }: TableRow, problem: string): never {
   throw new InvalidValueError(`line ${line} ${problem}`);
 }
 
+/** Checks for the numbers of rows or columns, from 0 or 1. */
+export function isCounting(cells: readonly string[]): boolean {
+  return cells.every((cell, i) => cell === `${cells[0] === "0" ? i : i + 1}`);
+}
+
 /** Formats rows as CSV (RFC 4180), with the spellings that both pandas and R recognize. */
 export function formatCsv(rows: readonly (readonly CsvCell[])[]): string {
   const spell = (cell: CsvCell): CsvCell =>
@@ -102,7 +112,7 @@ function openTable(text: string, separator: string): Table {
   const shift = (row: TableRow): TableRow =>
     margin ? { ...row, cells: row.cells.slice(margin) } : row;
   return {
-    isSpaced: separator === " ",
+    separator,
     head: head.map(shift),
     comment: { line: 0, cells: rowsOf(commentText)[0]?.cells ?? [] },
     forEach: (visit) =>
@@ -134,8 +144,8 @@ function split(
       for (; text[position] === "#"; line++) position = text.indexOf("\n", position) + 1;
       const isComment = /^ *(#|%(?!\w))/.test(data[0]!) && text[position] !== '"';
       const cells = isSpaced ? spacedCells(data[0]!) : data.map((cell) => cell.trim());
-      if (errors.length > 0 || (!isComment && cells.some(Boolean)))
-        visit({ line, cells }, errors.length > 0);
+      if (errors.length > 0 || (!isComment && !cells.every((cell) => BLANK.test(cell))))
+        visit({ line, cells, isSetOff: ' "'.includes(text[position]!) }, errors.length > 0);
       for (; position < cursor; line++) position = text.indexOf("\n", position) + 1 || cursor;
     },
   });

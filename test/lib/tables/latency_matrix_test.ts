@@ -36,6 +36,19 @@ test.each([
   ["microseconds in the corner", withValues((ms) => String(ms * 1000)).replace("from", "[µs]")],
   ["units in the header", PLAIN.replace(/,north.*/, ",north (ms),east (ms),south (ms)")],
   ["a unit in words", `Latency in seconds\n${withValues((ms) => String(ms / 1000))}`],
+  ...["# Latency (s)", "# unit: s", "Latenz in Sekunden", "Latency(s)"].map((title) => [
+    title,
+    `${title}\n${withValues((ms) => String(ms / 1000))}`,
+  ]),
+  ["nanoseconds in the corner", withValues((ms) => String(ms * 1e6)).replace("from", "rtt_ns")],
+  ["a plural in the corner", PLAIN.replace("from", "Region(s)")],
+  ["seconds that are no unit", `# Measured for 60 seconds in us and eu\n${PLAIN}`],
+  ["thousands before a decimal point", PLAIN.replace("1200", '"1,200.0"')],
+  ["a space between thousands", PLAIN.replace("1200", "1\u202f200")],
+  ["names that R has changed", PLAIN.replace("north", "n.1").replace("north", "n-1")],
+  ["R's unnamed columns", `"",V1,V2,V3\n${ROWS_MS.map((row, i) => [i + 1, ...row]).join("\n")}`],
+  ["no header", PLAIN.replace(/.*/, "")],
+  ["no names and decimal commas", "0 40,5 1200\n41,0 0 110\n90,0 111 0"],
   ["a row of units", PLAIN.replace("\n", "\n,ms,ms,ms\n")],
   ["tabs", PLAIN.replaceAll(",", "\t")],
   ["semicolons and decimal commas", PLAIN.replaceAll(",", ";").replace(".", ",")],
@@ -62,6 +75,8 @@ test.each([
 test.each([
   ",a,b,c\na,,4,9\nb,,,5\nc,,,",
   ",a,b,c\na,0,,\nb,4,0,\nc,9,5,0",
+  "from,a,b,c\na,0\nb,4,0\nc,9,5,0",
+  "a b c\na 0\nb 4 0\nc 9 5 0",
   ",4,9\n4,,5\n9,5,",
   "0,4,9\n4,0,5\n9,5,0",
 ])("reads %j as a symmetric matrix", (text) => {
@@ -93,9 +108,14 @@ test.each([
     'line 2 has "1,200" for the latency to "south", which may group',
   ],
   [";a;b\na;0,5;1.200\nb;1;1", 'line 2 has "1.200" for the latency to "b", which may group'],
-  ...["", "-1", "5 km", "NaN", "0x10", "60001", "61s"].map((cell) => [
+  [";a;b\na;0;1.200\nb;400;0", "which may group thousands"],
+  [
+    PLAIN.replace("110", "61s"),
+    'line 3 has "61s" for the latency to "south", which exceeds 60,000 ms',
+  ],
+  ...["", "-1", "5 km", "NaN", "0x10"].map((cell) => [
     PLAIN.replace("110", cell),
-    `line 3 has "${cell}" for the latency to "south", which must be from 0 to 60,000 ms`,
+    `line 3 has "${cell}" for the latency to "south", which is not a number`,
   ]),
 ])("refuses the malformed matrix %#", (text, message) => {
   expect(() => parse(text)).toThrow(message);
