@@ -94,9 +94,11 @@ test("a worker joins with the last writes of one that exits without ever answeri
   const dir = tempDirectory();
   await using silent = await reload(dir);
   silent.partition("all");
-  await using successor = await open(dir);
   silent.delete("old");
   silent.set("new", true);
+  // A join promises only the writes that were flushed before it began.
+  await silent.flush();
+  await using successor = await open(dir);
   await silent.close();
   await successor.joined();
   expect(keysOf(successor)).toEqual(["new"]);
