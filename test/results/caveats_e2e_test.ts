@@ -460,6 +460,8 @@ describe("the playground", () => {
       const editor = protocol ? "robots=3&protocol=flood&isEditing=true&" : "";
       await page.goto(`${pathToFileURL(file).href}#${editor}${LINKS[code as keyof typeof LINKS]}`);
       if (protocol) {
+        // The link runs the previous draft, whose error moves the cursor unless the text has changed.
+        await page.press(".cm-content", "Space");
         await page.press(".cm-content", "ControlOrMeta+a");
         await page.keyboard.insertText(`export default { ${protocol} };`);
         await page.keyboard.press("ControlOrMeta+Enter");
