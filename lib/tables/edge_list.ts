@@ -32,6 +32,9 @@ const PARAMETER_DEFAULTS = { source: "", target: "", largest: false, exact: fals
 /** As many as a run can have robots. A `Map` holds only 16 million. */
 const NODES_MAX = 10_000_000;
 
+/** A third column with this many more values than there are nodes need not be collected further. */
+const THIRDS_EXTRA = 1000;
+
 /** An arrow, a label with its separator, or a piece of a tuple, a dictionary or JSON. */
 const NOT_A_LABEL = /^(--|<?->)$|[,;]$|(^|\s)\{|^\[\[|^\([^)]*$/;
 
@@ -107,10 +110,13 @@ function readEdges(
   }
   const edges: LabeledEdges = { labels: [], ends: [], thirds: new Set() };
   const indexes = new Map<string, number>();
+  // The index of each small number, plus 1. In a large graph, this is much faster than the map.
+  const numbered = new Int32Array(NODES_MAX);
   const spellings = new Map<string, string>();
   const indexOf = (cell: string, row: TableRow): number => {
-    let index = indexes.get(cell);
-    if (index !== undefined) return index;
+    const isSmall = /^[1-9]\d{0,6}$/.test(cell);
+    let index = isSmall ? numbered[Number(cell)]! - 1 : (indexes.get(cell) ?? -1);
+    if (index >= 0) return index;
     if (cell === "" || (!header && NOT_A_LABEL.test(cell))) return -1;
     if (!exact && PLACEHOLDER.test(cell))
       refuseRow(row, `has ${quote(cell)}, which may be no node; ${EXACT}`);
@@ -125,6 +131,7 @@ function readEdges(
       refuseRow(row, `has ${quote(label)}, which may mean ${quote(twin)}; ${EXACT}`);
     index = label === cell ? edges.labels.push(label) - 1 : indexOf(label, row);
     indexes.set(cell, index);
+    if (isSmall) numbered[Number(cell)] = index + 1;
     return index;
   };
   let model = header;
@@ -148,7 +155,8 @@ function readEdges(
         `has ${widthOf(row)} columns, but line ${model.line} has ${widthOf(model)}; ${EVEN}`,
       );
     edges.ends.push(...ends);
-    if (!header && cells[2]) edges.thirds.add(cells[2]);
+    if (!header && cells[2] && edges.thirds.size < edges.labels.length + THIRDS_EXTRA)
+      edges.thirds.add(cells[2]);
   });
   return edges;
 }
@@ -215,9 +223,10 @@ function partnerOfThird(
   { labels, ends, thirds }: LabeledEdges,
   rows: readonly TableRow[],
 ): number | undefined {
-  const [firsts, seconds] = [0, 1].map(
-    (end) => new Set(ends.filter((_, i) => i % 2 === end).map((index) => labels[index]!)),
-  ) as [Set<string>, Set<string>];
+  const seen = new Uint8Array(2 * labels.length);
+  for (let i = 0; i < ends.length; i++) seen[2 * ends[i]! + (i % 2)] = 1;
+  const firsts = new Set(labels.filter((_, node) => seen[2 * node]));
+  const seconds = new Set(labels.filter((_, node) => seen[2 * node + 1]));
   const edgeCount = ends.length / 2;
   // The weights of a star may happen to be the numbers of its leaves.
   if (firsts.size <= 2 && seconds.size === edgeCount) return undefined;

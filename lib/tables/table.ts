@@ -42,7 +42,7 @@ const HEAD_CHARS = 64 * 1024;
 const LINE_CHARS_MAX = 100_000;
 
 /** A cell between spaces. NetworkX's dictionary is one, as is a tuple, whose spaces follow commas. */
-const SPACED_CELL = /"((?:[^"]|"")*)"(?!\S)|#.*|\{.*|(?:,\s+|\S)+/g;
+const SPACED_CELL = /"((?:[^"]|"")*)"(?!\S)|#.*|\{.*|\S+(?:(?<=,)\s+\S+)*/g;
 
 /** An empty cell, or a piece of the rule that Markdown, psql and PowerShell draw below a header. */
 const BLANK = /^(:?--[-+:]*)?$/;
@@ -69,8 +69,12 @@ export function readTable(content: string, rate: (table: Table) => number): Tabl
     .replaceAll(/(?<=^|[,;|\t]) +(?=")/gm, "")
     .replaceAll(SHEET_ERROR, '"$&"')
     .replaceAll(COMMENT, (comment, quote) => (quote ? comment : ""));
-  if (new RegExp(`\n[^\n]{${LINE_CHARS_MAX + 1}}`).test(`\n${text}`))
-    throw new InvalidValueError(`a line has over ${formatThousands(LINE_CHARS_MAX)} characters`);
+  for (let start = 0; start + LINE_CHARS_MAX < text.length;) {
+    const next = text.lastIndexOf("\n", start + LINE_CHARS_MAX) + 1;
+    if (next <= start)
+      throw new InvalidValueError(`a line has over ${formatThousands(LINE_CHARS_MAX)} characters`);
+    start = next;
+  }
   const readings = SEPARATORS.map((separator) => openTable(text, separator)).filter(({ head }) => {
     const belowTitles = head.slice(head.length / 2);
     return belowTitles.filter(({ cells }) => cells.length > 1).length > belowTitles.length / 2;
@@ -155,6 +159,8 @@ function spacedCells(line: string): string[] {
   const cells = line.match(SPACED_CELL) ?? [];
   if (cells.at(-1)?.startsWith("#")) cells.pop();
   return cells.map((cell) =>
-    /^".*"$/.test(cell) ? cell.slice(1, -1).replaceAll('""', '"') : cell,
+    cell.length > 1 && cell.startsWith('"') && cell.endsWith('"')
+      ? cell.slice(1, -1).replaceAll('""', '"')
+      : cell,
   );
 }
