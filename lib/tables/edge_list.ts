@@ -277,6 +277,7 @@ function connectedGraph({ labels, ends }: LabeledEdges, largest: boolean): EdgeL
   kept.sort((a, b) => (areNumbered && numbers[a]! - numbers[b]!) || a - b);
   const positions = new Int32Array(labels.length).fill(-1);
   for (const [position, node] of kept.entries()) positions[node] = position;
-  const keptEnds = ends.map((node) => positions[node]!).filter((node) => node >= 0);
+  const moved = new Int32Array(ends).map((node) => positions[node]!);
+  const keptEnds = next ? moved.filter((node) => node >= 0) : moved;
   return { size: kept.length, edges: new Graph(kept.length, keptEnds).edges() };
 }
