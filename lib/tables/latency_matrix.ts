@@ -19,7 +19,7 @@ const EMPTY = /^(|[-–—x]|n\/?a|nan)$/i;
 
 /** The unit in a title or after a region's name: `(s)`, `in seconds` or `_us`, but not `Region(s)`. */
 const UNIT =
-  /(?:(?:^| |(?<=latency|delay|rtt|ping))[([](?:in |en )?|[([](?=ms)|_|\b[ie]n |[:,] )([mnuµμ]?s|sec|(?:milli|micro)?(?:second|sekunde)e?[ns])(?:[)\]]|(?=[,;.]|\s*$))/im;
+  /(?:(?:^| |(?<=[Ll]atency|[Dd]elay|RTT|[Pp]ing))[([](?:in |en )?|[([](?=ms)|_|\b[ie]n |[:,] )([mnuµμ]?s|sec|(?:[Mm]illi|[Mm]i[ck]ro)?[Ss]e[ck][ou]nde?[ns])(?:[)\]]|(?=[,;.]|\s*$))/m;
 
 /** A number with a decimal point or comma, and its unit. */
 const VALUE = /^((?:\d+(?:[.,]\d*)?|\.\d+)(?:e[+-]?\d+)?)\s*([mnuμ]?s)?$/i;
@@ -53,7 +53,11 @@ export function parseLatencyMatrix(text: string, file: string): LatencyMatrix {
   if (all.length === 0) throw new InvalidValueError("it is empty");
   const { header, rows } = withoutNotes(namedGrid(all, table.comment) ?? unnamedGrid(all));
   const names = header.cells.slice(1);
-  const regions = names.map((name) => name.replace(UNIT, ""));
+  // What a row's name has too, as in east_us, is no unit.
+  const rowNames = new Set(rows.map(({ cells }) => cells[0]!.toLowerCase()));
+  const regions = names.map((name) =>
+    rowNames.has(name.toLowerCase()) ? name : name.replace(UNIT, ""),
+  );
   const keys = regions.map(keyOf);
   for (const [index, key] of keys.slice(0, REGIONS_MAX + 1).entries()) {
     if (key === "") refuseRow(header, `has no name for column ${index + 2}`);
@@ -76,7 +80,7 @@ export function parseLatencyMatrix(text: string, file: string): LatencyMatrix {
   if (missing) refuseRow(header, `names ${quote(missing)}, which has no row`);
   const titles = text.split(/\r\n?|\n/, rows[0]!.line - 1).filter((_, i) => i + 1 !== header.line);
   const titleUnit = UNIT.exec([header.cells[0], ...titles].join("\n"))?.[1] ?? "ms";
-  const units = names.map((name) => UNIT.exec(name)?.[1] ?? titleUnit);
+  const units = names.map((name, i) => (name === regions[i] ? titleUnit : UNIT.exec(name)![1]!));
   return { file, regions, rowsMs: latenciesOf(ordered, regions, units, table.separator) };
 }
 

@@ -7,6 +7,7 @@ import { expect, test } from "vitest";
 import { hearsay, onSharedRedis, tempDirectory } from "../support/hearsay.ts";
 import { hearsayInProcess } from "./in_process.ts";
 import { freshRun } from "../support/redis.ts";
+import { REQUIRES_POSIX } from "../support/requirements.ts";
 
 const BIN = join(import.meta.dirname, "../../bin/hearsay.mjs");
 
@@ -88,15 +89,11 @@ test("the summary of a real run says how many robots and edges were read", async
   expect(stdout.replaceAll(/[\s·]+/g, " ")).toContain(`3 robots ${LARGEST} 2 edges`);
 });
 
-test.skipIf(process.platform === "win32")(
-  "an experiment with several combinations reads a pipe",
-  () => {
-    const line = "experiment --topology /dev/stdin --fanout 1,2 --seeds 1 --jobs 1 --out o.csv";
-    const stdout = execFileSync(
-      "sh",
-      ["-c", `echo 1 2 | "$0" "$1" ${line}`, process.execPath, BIN],
-      { cwd: tempDirectory(), encoding: "utf8" },
-    );
-    expect(stdout).toContain("has 2 nodes and 1 edge");
-  },
-);
+test("an experiment with several combinations reads a pipe", REQUIRES_POSIX, () => {
+  const line = "experiment --topology /dev/stdin --fanout 1,2 --seeds 1 --jobs 1 --out o.csv";
+  const stdout = execFileSync("sh", ["-c", `echo 1 2 | "$0" "$1" ${line}`, process.execPath, BIN], {
+    cwd: tempDirectory(),
+    encoding: "utf8",
+  });
+  expect(stdout).toContain("has 2 nodes and 1 edge");
+});

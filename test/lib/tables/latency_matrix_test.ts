@@ -41,6 +41,11 @@ test.each([
     `${title}\n${withValues((ms) => String(ms / 1000))}`,
   ]),
   ["nanoseconds in the corner", withValues((ms) => String(ms * 1e6)).replace("from", "rtt_ns")],
+  ["a country in the title", `Between regions (US)\n${PLAIN}`],
+  [
+    "names that end like units",
+    PLAIN.replaceAll("north", "north_us").replaceAll("south", "south (s)"),
+  ],
   ["a plural in the corner", PLAIN.replace("from", "Region(s)")],
   ["seconds that are no unit", `# Measured for 60 seconds in us and eu\n${PLAIN}`],
   ["thousands before a decimal point", PLAIN.replace("1200", '"1,200.0"')],
