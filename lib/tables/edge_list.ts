@@ -205,7 +205,7 @@ function doubtAbout(
   const [isFromNew, isToNew] = [0, 1].map(
     (end) => ends.length > 2 && !ends.includes(ends[end]!, 2),
   );
-  // "Table 1" is the only text above numbers, and pandas numbers the columns even above names.
+  // A first label of another kind suggests a title ("Table 1" above numbers) or pandas' header "0,1".
   const isOdd = labels.length > 2 && isNumeric(labels[0]) !== isNumeric(labels[2]);
   if (isFromNew && (labels.slice(2).every(isNumeric) ? isOdd : isToNew && !largest))
     return `may be a header or a title, because no other line has ${quote(labels[0])}; ${SKIP}`;

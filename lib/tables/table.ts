@@ -142,7 +142,7 @@ function split(
     ...(isSpaced ? { delimiter: "\0", quoteChar: "\0" } : { delimiter: separator }),
     newline: "\n",
     comments: "#",
-    // The fast mode would first make an array of all lines.
+    // Papa Parse's fast mode would hold all lines in memory at once.
     fastMode: false,
     step: ({ data, errors, meta: { cursor } }) => {
       for (; text[position] === "#"; line++) position = text.indexOf("\n", position) + 1;
