@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { html } from "../../ui/web/html.ts";
 import { renderDocument } from "../../ui/web/page.ts";
 import { loadPageScript } from "../../ui/web/page_script.ts";
-import { MESSAGES, playerElements } from "../../ui/web/player_markup.ts";
+import { messageElements, playerElements } from "../../ui/web/player_markup.ts";
 
 export async function meshPage(title: string): Promise<string> {
   return renderDocument({
@@ -32,7 +32,7 @@ export async function meshPage(title: string): Promise<string> {
           started. A dash means nothing to measure.
         </p>
         <h2>Replay</h2>
-        ${playerElements({}, "node")} ${MESSAGES}
+        ${playerElements({}, "node")} ${messageElements("node, type, message ID")}
       </div>
     </main>`,
     allowed: { "connect-src": "'self'" },

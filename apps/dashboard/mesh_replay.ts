@@ -42,11 +42,20 @@ export class MeshReplay {
     const nowMs = monotonicNowMs();
     const { atMs } = event;
     this.#offsetMs = Math.min(this.#offsetMs, nowMs - atMs);
-    this.#live.onEvent({
-      ...event,
-      robot: event.node,
-      atMs: atMs + this.#offsetMs,
-    } as HearsayEvent);
+    const source = { robot: event.node, atMs: atMs + this.#offsetMs };
+    if (event.kind !== "sent") return this.#live.onEvent({ ...event, ...source } as HearsayEvent);
+    // An event has one name for all its messages. Without it, they would be called a robot's words.
+    for (const [i, passage] of event.passages.entries()) {
+      this.#live.onEvent({
+        ...source,
+        kind: "sent",
+        count: 1,
+        peers: event.peers,
+        messageIds: event.messageIds.slice(i, i + 1),
+        passages: [passage],
+        messageName: passage.hasUpdate ? "changes" : "summary",
+      });
+    }
   }
 
   /** Shows a node as down when it stops reporting, and as up when it resumes. Records partitions. */

@@ -65,7 +65,7 @@ export async function watchMesh({
       ...listen,
       feed,
       page,
-      // The replay shows the names of keys, such as session IDs.
+      // The page shows the addresses of the nodes and the times of their writes.
       isPrivate: true,
       metrics: () => formatViewMetrics(view),
     });

@@ -127,10 +127,13 @@ export const STATUS: Html = markup(
 );
 
 /** Markup for the message diagram, search box and message list. */
-export const MESSAGES: Html =
-  markup(`<section aria-labelledby="messages"><h2 id="messages">Messages</h2>
+export const MESSAGES: Html = messageElements("node, type, body text, =value");
+
+/** Returns {@linkcode MESSAGES} for a page whose search offers other things, given as markup. */
+export function messageElements(searchable: string): Html {
+  return markup(`<section aria-labelledby="messages"><h2 id="messages">Messages</h2>
 <div class="controls">
-<input id="query" type="search" aria-label="Search" placeholder="Search: node, type, body text, =value" aria-describedby="window">
+<input id="query" type="search" aria-label="Search" placeholder="Search: ${searchable}" aria-describedby="window">
 <button type="button" id="previous">Previous</button><button type="button" id="next">Next</button>
 <select id="show" aria-label="Message filter"><option value="all">all messages</option><option value="lost">dropped messages</option></select>
 <select id="clients" aria-label="Clients"><option value="shared">clients in one lane</option><option value="separate">one lane per client</option><option value="hidden">hide clients</option></select>
@@ -142,3 +145,4 @@ export const MESSAGES: Html =
 <pre id="message" tabindex="0" aria-live="polite">Select a message to see its body.</pre>
 <details><summary>Messages in view</summary><div class="wide" tabindex="0"><table id="list"><thead><tr><th scope="col">sent (s)</th><th scope="col">from</th><th scope="col">to</th><th scope="col">type</th><th scope="col">latency</th><th scope="col">body</th></tr></thead><tbody></tbody></table></div><p id="list-more"></p></details>
 </section>`);
+}

@@ -60,6 +60,36 @@ it("shows why it cannot connect to a mesh with another cluster name", async () =
   const { page, errors } = await openWatched(browser);
   await page.goto(server.url);
   await waitForText(page, "#agreement", /^Cannot connect .*cluster/);
+  expect(await page.textContent("#status")).toBe("");
   expect(await page.isVisible("#nodes-heading")).toBe(false);
+  expect(errors).toEqual([]);
+});
+
+it("finds messages by all that the placeholder offers, and shows no keys or values", async () => {
+  const first = await Mesh.open({ id: "n1" });
+  const peers = [first.status().address];
+  const others = await Promise.all(["n2", "n10"].map((id) => Mesh.open({ id, peers })));
+  for (const mesh of [first, ...others]) onTestFinished(() => mesh.close());
+  const server = await watchMesh({ ...LISTEN, connection: { peers } });
+  onTestFinished(() => server.close());
+  const { page, errors } = await openWatched(browser);
+  await page.goto(server.url);
+  await waitForText(page, "#agreement", /3 of 3/);
+  expect(await page.getAttribute("#query", "placeholder")).toBe("Search: node, type, message ID");
+  const find = async (query: string): Promise<string[][]> => {
+    await page.fill("#query", query);
+    return page.evaluate(`[...document.querySelectorAll("#list tbody tr")]
+      .map((row) => [...row.cells].map((cell) => cell.textContent))`);
+  };
+  await eventually(async () => {
+    for (const mesh of [first, ...others]) mesh.set("favorite", "turquoise");
+    return (await find("n2 n10 changes")).length > 0 && (await find("n1")).length > 0;
+  });
+  const rows = await find("n1");
+  expect(rows.filter(([, from, to]) => from !== "n1" && to !== "n1")).toEqual([]);
+  const body = rows[0]![5]!;
+  const withId = await find((JSON.parse(body) as { id: string }).id);
+  expect(new Set(withId.map((row) => row[5]))).toEqual(new Set([body]));
+  expect((await find("")).join()).not.toMatch(/favorite|turquoise|words/);
   expect(errors).toEqual([]);
 });

@@ -45,9 +45,15 @@ export interface LiveView {
   readonly currentRun: () => RunData | undefined;
 }
 
-/** Starts the player. @param handlers Additional or replacement handlers for server events. */
+/**
+ * Starts the player.
+ *
+ * @param handlers Additional or replacement handlers for server events.
+ * @param liveStatus The status while the page is connected and up to date.
+ */
 export function startLiveView(
   handlers: Readonly<Record<string, (data: string) => void>> = {},
+  liveStatus = "Live",
 ): LiveView {
   const player = new RunPlayer();
   const { playhead } = player;
@@ -138,7 +144,7 @@ export function startLiveView(
     if (outcome !== undefined) showStatus(outcome, false);
     else if (isPaused) showStatus("Paused", false);
     else if (isWaiting) showStatus("Waiting for the robots to load…", false);
-    else if (silence === "none") showStatus("Live", false);
+    else if (silence === "none") showStatus(liveStatus, false);
     else if (silence === "ticks-paused") showStatus("The tick queues are paused", false);
     else if (run?.robots.upAt(run.endS) === 0) showStatus("Waiting for the first robot…", false);
     else showStatus("No recent reports. This view may be stale.", true);

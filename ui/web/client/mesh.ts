@@ -14,7 +14,7 @@ function show(markupById: Readonly<Record<string, string>>): void {
   }
 }
 
-startLiveView({
+const handlers: Parameters<typeof startLiveView>[0] = {
   dashboard: (data) => show(JSON.parse(data) as Record<string, string>),
   error: () =>
     show({
@@ -23,4 +23,6 @@ startLiveView({
     }),
   // An idle mesh has no events. The dashboard reports stale nodes individually.
   silence: () => {},
-});
+};
+// "Live" would only describe the connection to the dashboard's server, which may not reach the mesh.
+startLiveView(handlers, "");

@@ -19,26 +19,22 @@ const PREVIEW_LENGTH_MAX = 160;
 const LISTED_MAX = 100;
 
 /**
- * Flags the messages that contain every word of `query`, ignoring case. Returns `undefined` for an
- * empty query. A query such as `=17` or `="a b"` matches an exact value anywhere in the body; see
- * {@linkcode hasValue}. `=17` also matches the messages that carried word 17.
+ * Flags the messages that match every word of `query`, ignoring case. Returns `undefined` for an
+ * empty query. The name of a node matches the messages from and to that node, and any other word
+ * matches a part of a name or of the body.
+ *
+ * A query can end in a value such as `=17` or `="a b"`, which matches that exact value anywhere in
+ * the body; see {@linkcode hasValue}. `=17` also matches the messages that carried word 17.
  */
 export function search(messages: Messages, query: string): Uint8Array | undefined {
-  const text = query.trim();
+  const [text = "", value] = query.trim().split(/(?:^|\s)=(.+)/s);
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
-  if (words.length === 0) return undefined;
-  const value = text.length > 1 && text.startsWith("=") ? asJson(text.slice(1)) : undefined;
-  const isFound = (message: number): boolean => {
-    if (value !== undefined) {
-      return (
-        hasValue(messages.bodies[message]!, value) ||
-        rangesInclude(messages.wordsOf(message) ?? "", Number(value))
-      );
-    }
-    const haystack = messages.textOf(message).toLowerCase();
-    return words.every((word) => haystack.includes(word));
-  };
-  return Uint8Array.from(messages.bodies, (_, message) => (isFound(message) ? 1 : 0));
+  const filters = words.map((word) => wordFilter(messages, word));
+  if (value !== undefined) filters.push(valueFilter(messages, asJson(value)));
+  if (filters.length === 0) return undefined;
+  return Uint8Array.from(messages.bodies, (_, message) =>
+    filters.every((matches) => matches(message)) ? 1 : 0,
+  );
 }
 
 /**
@@ -118,6 +114,25 @@ export function summarizeDelivery(messages: Messages, delivery: number): string 
       : describeOutcome(outcome);
   const body = messages.bodies[message]!;
   return `${messages.from(message)} to ${messages.to(message)}, ${end}: ${body.slice(0, PREVIEW_LENGTH_MAX)}`;
+}
+
+type MessageFilter = (message: number) => boolean;
+
+/** @param word A word of the query in lowercase. */
+function wordFilter(messages: Messages, word: string): MessageFilter {
+  const isNamed = messages.names.map((name) => name.toLowerCase() === word);
+  if (isNamed.includes(true))
+    return (message) => isNamed[messages.src[message]!]! || isNamed[messages.dest[message]!]!;
+  // The number at the end of an identifier must be complete, so that k1 does not find k10.
+  const end = /\p{L}.*\d$/u.test(word) ? "(?!\\d)" : "";
+  const pattern = new RegExp(word.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&") + end);
+  return (message) => pattern.test(messages.textOf(message).toLowerCase());
+}
+
+function valueFilter(messages: Messages, value: string): MessageFilter {
+  return (message) =>
+    hasValue(messages.bodies[message]!, value) ||
+    rangesInclude(messages.wordsOf(message) ?? "", Number(value));
 }
 
 /**
