@@ -4,24 +4,30 @@
  * @module
  */
 import { type Json, MergeRuleConflictError, type Mesh } from "../../mesh/mod.ts";
+import { announcedRuleOf, announceRule, describeMismatch } from "./config_mismatch.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
+import type { ScoreRule } from "./core/shared_scores.ts";
 import { HttpError } from "./requests.ts";
 import { formatMetric, samplesBy } from "../../lib/platform/prometheus.ts";
 
 const PERSIST_ERROR = "cannot persist writes: disk full or unavailable";
 
 interface NodeStateOptions {
+  readonly merge: ScoreRule;
   readonly warn?: (line: string) => void;
   readonly formatMessage?: (message: string) => string;
 }
 
 export class NodeState {
   #hasJoined = false;
+  /** Whether the node has been an outsider since it joined. A node that was ready stays ready. */
+  #isHeldBack = false;
   #isLeaving = false;
   /** Whether the disk has failed since the last successful flush. */
   #isFailing = false;
   readonly #mesh: Mesh;
   readonly #board: Scoreboard;
+  readonly #rule: ScoreRule;
   readonly #warn: (line: string) => void;
   readonly #formatMessage: (message: string) => string;
   /** Time of each peer's latest membership event. */
@@ -32,14 +38,19 @@ export class NodeState {
   readonly #changes = new Map<string, number>();
 
   constructor(mesh: Mesh, board: Scoreboard, options: NodeStateOptions) {
-    const { warn = () => {}, formatMessage = (message) => message } = options;
+    const { merge, warn = () => {}, formatMessage = (message) => message } = options;
     this.#mesh = mesh;
     this.#board = board;
+    this.#rule = merge;
     this.#warn = warn;
     this.#formatMessage = formatMessage;
+    announceRule(mesh, merge);
     // Joining fails only if the mesh closes first.
     mesh.joined().then(
-      () => (this.#hasJoined = true),
+      () => {
+        this.#hasJoined = true;
+        this.#isHeldBack = this.#isOutsider();
+      },
       () => {},
     );
     mesh.on("error", (error) => {
@@ -61,10 +72,12 @@ export class NodeState {
   }
 
   /** Load balancers should route clients only to nodes whose status is `ok`. */
-  get status(): "joining" | "refused" | "ok" | "failing" | "leaving" {
+  get status(): "joining" | "refused" | "incompatible" | "ok" | "failing" | "leaving" {
     if (this.#isLeaving) return "leaving";
     if (!this.#hasJoined)
       return this.#mesh.status().joinError === undefined ? "joining" : "refused";
+    this.#isHeldBack &&= this.#isOutsider();
+    if (this.#isHeldBack) return "incompatible";
     return this.#isFailing ? "failing" : "ok";
   }
 
@@ -88,8 +101,13 @@ export class NodeState {
     // Retry here to find out whether the disk has recovered.
     if (this.#isFailing) this.flush().catch(() => {});
     const peers = this.#mesh.peers.map(({ id, address, status, isReachable, clockSkewMs }) => {
-      return { id, address, status, isReachable, clockSkewMs, lagMs: this.#lagsMs.get(id) ?? null };
+      const lagMs = this.#lagsMs.get(id) ?? null;
+      const merge = announcedRuleOf(this.#mesh, id);
+      return { id, address, status, isReachable, clockSkewMs, lagMs, merge };
     });
+    const warnings = peers.flatMap(({ id, merge }) =>
+      merge === null || merge === this.#rule ? [] : [describeMismatch(id, merge, this.#rule)],
+    );
     const meshStatus = this.#mesh.status();
     const { join } = meshStatus;
     const seeds = meshStatus.seeds.map(({ address, state, lastError }) => {
@@ -104,7 +122,8 @@ export class NodeState {
       reason: join.reason,
       error: this.#formatMessage(join.message),
     };
-    return { status, ...cause, id: this.#mesh.id, players: this.#board.size, peers, seeds };
+    const node = { id: this.#mesh.id, merge: this.#rule, players: this.#board.size };
+    return { status, ...cause, warnings, ...node, peers, seeds };
   }
 
   metrics(): string {
@@ -114,6 +133,16 @@ export class NodeState {
       formatMetric("scores_changes_total", "counter", "Changes by origin node.", changes),
       this.#mesh.metrics(),
     ].join("");
+  }
+
+  /**
+   * Returns whether the node would serve an empty leaderboard in place of the cluster's: it has no
+   * scores under its own merge rule, and most of its peers use another.
+   */
+  #isOutsider(): boolean {
+    const rules = this.#mesh.peers.flatMap(({ id }) => announcedRuleOf(this.#mesh, id) ?? []);
+    const others = rules.filter((rule) => rule !== this.#rule);
+    return this.#board.size === 0 && others.length > rules.length / 2;
   }
 
   #onDiskError(): void {

@@ -64,7 +64,7 @@ export class ScoresService {
       if (player === undefined) metadata.delete(id);
     });
     metadata.onChange(({ key }) => feed.add(key));
-    const state = new NodeState(mesh, board, options);
+    const state = new NodeState(mesh, board, { ...options, merge });
     this.#state = state;
     this.#feed = feed;
     this.#guard = new WriteGuard(options);

@@ -113,3 +113,52 @@ test("/health marks a live peer behind a broken link as unreachable, and stays h
     expect(peers).toContainEqual(expect.objectContaining({ id: "b", isReachable: false }));
     expect(peers).toContainEqual(expect.objectContaining({ id: "c", isReachable: true }));
   }));
+
+test("a new node with another merge rule is not ready, and its peers warn but stay ready", () =>
+  simulateMesh(async (sim) => {
+    const [a, b] = (await sim.openAll(["a", "b"])).map((mesh) => serve(mesh, { merge: "sum" }));
+    const wrong = await sim.open("c", { seeds: ["a"] });
+    const c = serve(wrong);
+    await sim.sleep(SETTLE_MS);
+    expect(await Promise.all([a!, b!, c].map((node) => node.isHealthy()))).toEqual([
+      true,
+      true,
+      false,
+    ]);
+    expect(await c.health()).toMatchObject({ status: "incompatible", warnings: { length: 2 } });
+    expect(await a!.health()).toMatchObject({
+      warnings: ["cannot share scores with c: it uses --merge last, but this node uses sum"],
+    });
+    const added = serve(await sim.open("d", { seeds: ["c"] }), { merge: "sum" });
+    await sim.sleep(SETTLE_MS);
+    expect(await added.isHealthy()).toBe(true);
+    await wrong.close();
+    const fixed = serve(await sim.open("c", { seeds: ["a"] }), { merge: "sum" });
+    await sim.sleep(SETTLE_MS);
+    for (const node of [a!, b!, fixed])
+      expect(await node.health()).toMatchObject({ status: "ok", warnings: [] });
+  }));
+
+test("a node that has the scores is ready among a majority with another merge rule", () =>
+  simulateMesh(async (sim) => {
+    await serve(await sim.open("a"), { merge: "sum" }).submit("eve", 1);
+    const wrong = [];
+    for (const id of ["b", "c"]) wrong.push(serve(await sim.open(id, { seeds: ["a"] })));
+    await sim.sleep(SETTLE_MS);
+    const d = serve(await sim.open("d", { seeds: ["a"] }), { merge: "sum" });
+    await sim.sleep(SETTLE_MS);
+    expect(await d.health()).toMatchObject({ status: "ok", warnings: { length: 2 } });
+    expect(await Promise.all(wrong.map((node) => node.isHealthy()))).toEqual([false, false]);
+  }));
+
+test("an incompatible node becomes ready when its only peer is gone", () =>
+  simulateMesh(async (sim) => {
+    const first = await sim.open("a");
+    serve(first, { merge: "max" });
+    const b = serve(await sim.open("b", { seeds: ["a"] }));
+    await sim.sleep(SETTLE_MS);
+    expect(await b.isHealthy()).toBe(false);
+    await first.close();
+    await sim.sleep(SETTLE_MS);
+    expect(await b.health()).toMatchObject({ status: "ok", warnings: [] });
+  }));
