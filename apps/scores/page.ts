@@ -32,7 +32,13 @@ export async function scoresPage(id: string, rule: ScoreRule): Promise<string> {
           <p id="state" role="status">Connecting…</p>
         </header>
         <div class="controls">
-          <input type="search" id="search" placeholder="Find a player" aria-label="Find a player" />
+          <input
+            type="search"
+            id="search"
+            dir="auto"
+            placeholder="Find a player"
+            aria-label="Find a player"
+          />
           <button type="button" id="top" aria-pressed="true">Top 100</button>
           <button type="button" id="around" aria-pressed="false">Around me</button>
           <a href="#form">${form.title}</a>
@@ -52,13 +58,19 @@ export async function scoresPage(id: string, rule: ScoreRule): Promise<string> {
       <aside>
         <form id="form">
           <h2>${form.title}</h2>
-          <label>Player<input id="player" maxlength="128" autocomplete="off" required /></label>
+          <label>Player<input id="player" dir="auto" autocomplete="off" required /></label>
           <label>${form.score}<input id="score" type="number" step="1" required /></label>
           <label id="token-label" hidden>
             Token<input id="token" type="password" autocomplete="off" />
           </label>
           <button>Save</button>
           <p id="answer" role="status"></p>
+          <ul
+            id="unconfirmed"
+            tabindex="-1"
+            aria-live="polite"
+            aria-label="Unconfirmed scores"
+          ></ul>
         </form>
         <section aria-labelledby="nodes-title">
           <h2 id="nodes-title">Nodes</h2>

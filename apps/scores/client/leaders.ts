@@ -6,6 +6,7 @@
  */
 import { element, find } from "../../../ui/web/client/dom.ts";
 import { displayNameOf } from "../core/player.ts";
+import { patchChildren } from "./patch.ts";
 import { request } from "./request.ts";
 
 interface Player {
@@ -14,6 +15,9 @@ interface Player {
   readonly score: number;
   readonly metadata?: unknown;
 }
+
+/** The top players, those around the name in the form, or those around a name that was clicked. */
+type Ranks = "top" | "me" | { readonly id: string };
 
 const ROWS_MAX = 100;
 
@@ -26,7 +30,7 @@ export class Leaders {
   readonly #around: HTMLElement;
   readonly #top: HTMLElement;
   readonly #onChange: () => void;
-  #isAround = false;
+  #ranks: Ranks = "top";
 
   /** @param onChange Called when the table needs a refresh. */
   constructor(onChange: () => void) {
@@ -35,11 +39,11 @@ export class Leaders {
     this.#search = find("#search", HTMLInputElement);
     this.#top = find("#top");
     this.#around = find("#around");
-    this.#top.addEventListener("click", () => this.#setView(false));
-    this.#around.addEventListener("click", () => this.#setView(true));
+    this.#top.addEventListener("click", () => this.#setView("top"));
+    this.#around.addEventListener("click", () => this.#setView("me"));
     this.#search.addEventListener("input", onChange);
     document.documentElement.addEventListener("keydown", (event) => {
-      if (event.key === "Escape" && this.#search.value !== "") this.#setView(this.#isAround);
+      if (event.key === "Escape" && this.#search.value !== "") this.#setView(this.#ranks);
       if (event.key !== "/" || (event.target as Element).tagName === "INPUT") return;
       event.preventDefault();
       this.#search.focus();
@@ -58,48 +62,64 @@ export class Leaders {
     if (query === this.#query) this.#render(players);
   }
 
-  #setView(isAround: boolean): void {
-    this.#isAround = isAround;
+  #setView(ranks: Ranks): void {
+    this.#ranks = ranks;
     this.#search.value = "";
-    this.#around.setAttribute("aria-pressed", String(isAround));
-    this.#top.setAttribute("aria-pressed", String(!isAround));
+    this.#around.setAttribute("aria-pressed", String(ranks === "me"));
+    this.#top.setAttribute("aria-pressed", String(ranks === "top"));
     this.#onChange();
   }
 
+  get #myId(): string {
+    return this.#me.value.trim();
+  }
+
+  /** The player in the middle of the table, if there is one. */
+  get #centerId(): string | undefined {
+    if (this.#ranks === "top" || this.#search.value.trim() !== "") return undefined;
+    return this.#ranks === "me" ? this.#myId : this.#ranks.id;
+  }
+
   get #query(): string {
-    const search = encodeURIComponent(this.#search.value);
-    if (search !== "" || !this.#isAround) return `limit=${ROWS_MAX}&search=${search}`;
-    return `limit=${AROUND_ROWS}&around=${encodeURIComponent(this.#me.value)}`;
+    const around = this.#centerId;
+    return new URLSearchParams(
+      around === undefined
+        ? { limit: String(ROWS_MAX), search: this.#search.value.trim() }
+        : { limit: String(AROUND_ROWS), around },
+    ).toString();
   }
 
   #render(players: readonly Player[]): void {
-    find("#players").replaceChildren(...players.map((each) => this.#rowOf(each)));
+    const rows = players.map((each) => this.#rowOf(each));
+    patchChildren(find("#players"), rows);
     find("table").hidden = players.length === 0;
     const placeholder = find("#empty");
     placeholder.hidden = players.length > 0;
-    placeholder.textContent = this.#emptyMessage;
+    patchChildren(placeholder, this.#emptyMessage);
   }
 
-  get #emptyMessage(): string {
-    if (this.#search.value !== "") return `No players match “${this.#search.value}”.`;
-    if (this.#isAround)
-      return "You have no score yet. Enter your name under Player and save a score.";
-    return "No scores yet. Save the first one.";
+  get #emptyMessage(): (Node | string)[] {
+    const search = this.#search.value.trim();
+    if (search !== "") return ["No players match “", element("bdi", search), "”."];
+    if (this.#ranks === "top") return ["No scores yet. Save the first one."];
+    if (this.#ranks === "me")
+      return ["You have no score yet. Enter your name under Player and save a score."];
+    return [element("bdi", this.#ranks.id), " no longer has a score."];
   }
 
   #rowOf({ rank, id, score, metadata }: Player): HTMLElement {
-    const row = element("tr", "", id === this.#me.value ? "me" : "");
+    const row = element("tr", "", id === this.#myId ? "me" : id === this.#centerId ? "chosen" : "");
+    row.dataset["key"] = id;
     const name = element("td");
     const displayName = displayNameOf(metadata) ?? id;
     const choose = element("button", displayName);
-    choose.setAttribute("type", "button");
-    choose.addEventListener("click", () => {
-      this.#me.value = id;
-      this.#setView(true);
-    });
+    choose.type = "button";
+    choose.dir = "auto";
+    choose.title = "Show the players around this one";
+    choose.addEventListener("click", () => this.#setView(id === this.#myId ? "me" : { id }));
     name.append(choose);
     // Names need not be unique, and the form takes the id.
-    if (displayName !== id) name.append(element("small", id));
+    if (displayName !== id) name.append(Object.assign(element("small", id), { dir: "auto" }));
     row.append(element("td", rank.toLocaleString("en-US"), "number"), name, scoreCell(score));
     return row;
   }

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { listenToForm } from "./form.ts";
+import { ScoreForm } from "./form.ts";
 import { Leaders } from "./leaders.ts";
 import { Nodes } from "./nodes.ts";
 
@@ -19,7 +19,7 @@ function start(): void {
   const onChange = (): void => wake?.();
   const leaders = new Leaders(onChange);
   const nodes = new Nodes();
-  listenToForm(onChange);
+  new ScoreForm().listen(onChange);
   let events: EventSource | undefined;
   const listen = (): void => {
     // EventSource stops reconnecting after an HTTP error from a proxy, so recreate it once it is

@@ -5,18 +5,21 @@
  */
 import { formatDuration, formatList, pluralize } from "../../../lib/format.ts";
 import { element, find } from "../../../ui/web/client/dom.ts";
+import { patchChildren } from "./patch.ts";
 import { request } from "./request.ts";
 
 /** Response body of `GET /health`. */
 interface Health {
   readonly id: string;
   readonly status: string;
+  readonly merge: string;
   readonly players: number;
   readonly peers: readonly {
     readonly id: string;
     readonly status: string;
     readonly isReachable: boolean;
     readonly lagMs: number | null;
+    readonly merge: string | null;
   }[];
   readonly seeds: readonly { readonly address: string; readonly lastError: string | null }[];
 }
@@ -37,7 +40,7 @@ export class Nodes {
   /** Marks the page as disconnected and its data as stale. */
   showDisconnected(): void {
     this.#setStatus(`Disconnected from ${this.#id}: scores may be stale. Retrying…`, false);
-    find("#nodes-title").textContent = "Nodes, as last reported";
+    patchChildren(find("#nodes-title"), ["Nodes, as last reported"]);
     this.#fade("old");
   }
 
@@ -47,7 +50,7 @@ export class Nodes {
     this.#render((await response.json()) as Health);
   }
 
-  #render({ id, status: localStatus, players, peers: all, seeds }: Health): void {
+  #render({ id, status: localStatus, merge, players, peers: all, seeds }: Health): void {
     this.#id = id;
     // Omit peers that left gracefully.
     const peers = all
@@ -62,35 +65,48 @@ export class Nodes {
       lastError === null ? [] : [this.#row(address, lastError, false)],
     );
     const isOk = localStatus === "ok";
-    if (!isOk) this.#setStatus(`${id} is ${localStatus}: try another node`, false);
+    // During an upgrade, the answer may come from a release that reports no merge rules.
+    const strangers = peers.filter((peer) => (peer.merge ?? merge) !== merge);
+    if (strangers.length > 0) {
+      const whom = formatList(
+        strangers.map((peer) => peer.id),
+        NAMES_MAX,
+      );
+      const advice = isOk ? "" : "; try another node";
+      this.#setStatus(`${id} cannot share scores with ${whom}: --merge differs${advice}`, false);
+    } else if (!isOk) this.#setStatus(`${id} is ${localStatus}: try another node`, false);
     else if (unreachable.length + problems.length > 0) {
       const whom =
         unreachable.length === peers.length ? "any peer" : formatList(unreachable, NAMES_MAX);
       this.#setStatus(`${id} cannot reach ${whom}: scores may be stale`, false);
     } else this.#setStatus(`${pluralize(players, "player")}, live from ${id}`, true);
-    const others = peers.map(({ id: peer, status, lagMs }) => {
+    const others = peers.map((peer) => {
+      if (strangers.includes(peer))
+        return this.#row(peer.id, `uses --merge ${peer.merge}, not ${merge}`, false);
+      const { status, lagMs } = peer;
       const isAlive = status === "alive";
       return this.#row(
-        peer,
+        peer.id,
         isAlive && lagMs !== null ? `${formatDuration(lagMs)} delay` : STATUS[status]!,
         isAlive,
       );
     });
     const self = this.#row(id, isOk ? "this node" : `this node, ${localStatus}`, isOk);
-    find("#nodes").replaceChildren(self, ...others, ...problems);
-    find("#nodes-title").textContent = "Nodes";
+    patchChildren(find("#nodes"), [self, ...others, ...problems]);
+    patchChildren(find("#nodes-title"), ["Nodes"]);
     this.#fade("");
   }
 
   #row(name: string, text: string, isOk: boolean): HTMLElement {
     const row = element("li", name, isOk ? "" : "failed");
+    row.dataset["key"] = name;
     row.append(element("small", text));
     return row;
   }
 
   #setStatus(text: string, isOk: boolean): void {
     const state = find("#state");
-    state.textContent = text;
+    patchChildren(state, [text]);
     state.className = isOk ? "" : "failed";
   }
 

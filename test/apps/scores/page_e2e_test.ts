@@ -193,8 +193,97 @@ test("shows and finds the name in a player's metadata, unless it is unsafe to di
   expect(await buttons.allTextContents()).toEqual(["<i>Alice</i>", "u1", "u2"]);
   await page.fill("#search", "alice");
   await eventually(async () => (await buttons.count()) === 1);
-  await buttons.click();
-  expect(await page.inputValue("#player")).toBe("u0");
+  expect(await page.textContent("#players small")).toBe("u0");
+});
+
+test("shows the players around a clicked name, and leaves the form alone", async () => {
+  const node = await openScores();
+  for (let i = 0; i < 30; i++) await send(node, `POST /update?playerId=p${i}&score=${i}`);
+  const { page } = await openWatched(browser);
+  await page.goto(node.url);
+  await page.fill("#player", "p29");
+  await page.getByRole("button", { name: "p3", exact: true }).click();
+  await waitForText(page, "#players .chosen", "p3");
+  expect(await page.locator("#players tr").count()).toBe(21);
+  expect(await page.inputValue("#player")).toBe("p29");
+  expect(await page.locator("[aria-pressed=true]").count()).toBe(0);
+  await send(node, "DELETE /players/p3");
+  await waitForText(page, "#empty", "p3 no longer has a score.");
+  await page.click("#around");
+  await waitForText(page, "#players .me", "p29");
+});
+
+test("keeps the focus, the selection and the input while the ranks change", async () => {
+  const node = await openScores();
+  const submit = (id: string, score: number): Promise<unknown> =>
+    send(node, `POST /update?playerId=${id}&score=${score}`);
+  for (const [i, id] of ["d", "c", "b", "a"].entries()) await submit(id, i);
+  const { page } = await openWatched(browser);
+  await page.goto(node.url);
+  await page.fill("#score", "12");
+  await waitForText(page, "#state", "live");
+  await page.getByRole("button", { name: "b", exact: true }).focus();
+  const steps = [
+    ["#players tr:nth-child(2) button", "b", -1, "acdb"],
+    ["#players tr:nth-child(3) button", "d", 9, "dacb"],
+    ["#players tr:nth-child(2) button", "b", 10, "bdac"],
+    ["#nodes li", "e", 11, "ebdac"],
+  ] as const;
+  const readUse = (): Promise<string[]> =>
+    page.evaluate("[document.activeElement.textContent, String(getSelection().getRangeAt(0))]");
+  for (const [selector, id, score, order] of steps) {
+    await page.evaluate(`{
+      const text = document.querySelector("${selector}").firstChild;
+      getSelection().setBaseAndExtent(text, 0, text, text.length);
+    }`);
+    const [, selected] = await readUse();
+    await submit(id, score);
+    const names = page.locator("#players button");
+    await eventually(async () => (await names.allTextContents()).join("") === order);
+    await waitForText(page, "#state", `${order.length} players`);
+    expect(await readUse()).toEqual(["b", selected]);
+  }
+  expect(await page.inputValue("#score")).toBe("12");
+});
+
+test("shows names whole and in their own direction", async () => {
+  const node = await openScores();
+  const hebrew = "שלום Bob!";
+  const names = [
+    hebrew,
+    "Bob שלום!",
+    `https://example.org/${"a".repeat(100)}`,
+    "日本語".repeat(40),
+  ];
+  for (const name of names)
+    await send(node, `POST /update?playerId=${encodeURIComponent(name)}&score=1`);
+  const { page } = await openWatched(browser, { viewport: { width: 320, height: 640 } });
+  await page.goto(node.url);
+  await page.fill("#player", hebrew);
+  await page.fill("#score", "5");
+  await page.keyboard.press("Enter");
+  await waitForText(page, "#players .me", "5");
+  await waitForText(page, "#answer", "has 5");
+  expect(await page.locator("#players button").allInnerTexts()).toEqual(names);
+  expect(await page.locator("#players button:dir(rtl), #answer :dir(rtl)").allInnerTexts()).toEqual(
+    [hebrew, hebrew],
+  );
+  expect(await page.locator("#player:dir(rtl)").count()).toBe(1);
+  expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(320);
+});
+
+test("says on both nodes that their merge rules differ, until one leaves", async () => {
+  const a = await openScores({ id: "a", merge: "sum" });
+  const b = await openScores({ id: "b", peers: [new URL(a.url).host] });
+  const { page } = await openWatched(browser);
+  await page.goto(b.url);
+  await waitForText(page, "#state", "b cannot share scores with a: --merge differs; try another");
+  await expectAccessible(page);
+  await page.goto(a.url);
+  await waitForText(page, "#state", "a cannot share scores with b: --merge differs");
+  expect(await page.textContent("#nodes .failed")).toBe("buses --merge last, not sum");
+  await b.close();
+  await waitForText(page, "#state", "live from a");
 });
 
 test("does not claim to be live while one of its peers is unreachable", async () => {
