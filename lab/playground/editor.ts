@@ -115,8 +115,6 @@ export class ProtocolEditor {
         this.#showStatus();
       }),
     ];
-    // The player's shortcuts, such as the space bar, must not apply while the user is typing.
-    host.addEventListener("keydown", (event) => event.stopPropagation());
     find("#run").addEventListener("click", run);
     find("#download").addEventListener("click", () => {
       this.#download();

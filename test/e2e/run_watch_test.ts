@@ -40,7 +40,7 @@ describe("hearsay run --watch", requiresTerminal(), () => {
       expect(await page.textContent("#secret-words")).toBe("<img/src=x> \\u{1b}[2J 日本語");
       expect(printed()).toContain("<img/src=x> \\u{1b}[2J 日本語");
       expect(await page.textContent("#winner-key")).toMatch(/"claimant":"r\d"/);
-      await page.keyboard.press("Home");
+      await page.press("#axis", "Home");
       expect(Number(await page.getAttribute("#axis", "aria-valuenow"))).toBeGreaterThan(0);
       expect(errors).toEqual([]);
     } finally {

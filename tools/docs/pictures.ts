@@ -91,9 +91,9 @@ try {
     }
     // Stepping pauses playback, whether or not the page started it.
     await page.click("#back");
+    await page.press("#axis", "Home");
+    for (let i = 0; i < round; i++) await page.press("#axis", "PageDown");
     await page.evaluate("document.activeElement.blur(); scrollTo(0, 0)");
-    await page.keyboard.press("Home");
-    for (let i = 0; i < round; i++) await page.keyboard.press("PageDown");
     await page.evaluate(
       "new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))",
     );

@@ -100,9 +100,9 @@ it(
       const rings = (): Promise<string | null> => page.textContent("#rings");
       await eventually(async () => /before 2\d\d s was discarded$/.test((await rings())!));
       await eventually(async () => (await rings())!.includes("1 of 1 are up"));
-      await page.keyboard.press("Home");
+      await page.press("#axis", "Home");
       expect(await now()).toBeGreaterThan(249);
-      await page.keyboard.press("End");
+      await page.press("#axis", "End");
 
       await first.server.close();
       await eventually(async () => (await page.textContent("#status"))!.startsWith("Disconnected"));

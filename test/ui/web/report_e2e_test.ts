@@ -51,12 +51,13 @@ describe("hearsay sim --report", () => {
         new WheelEvent("wheel", { deltaY: -100, ctrlKey: ${ctrlKey}, cancelable: true }))`);
     expect(await scrollWheel(false)).toBe(true);
     // A rewound replay gives its time, so that it does not seem to contradict the verdict.
-    await page.keyboard.press("Home");
+    await page.press("#axis", "Home");
     await eventually(async () => (await page.textContent("#rings"))!.endsWith(" at 0.00 s"));
     expect(await page.textContent("#window")).toBe(inView);
     expect(await scrollWheel(true)).toBe(false);
     await eventually(async () => (await page.textContent("#window")) !== inView);
-    for (const control of ["#docs-link", "#rings canvas", "#back", "#play"]) {
+    await page.focus("#docs-link");
+    for (const control of ["#rings canvas", "#back", "#play"]) {
       await page.keyboard.press("Tab");
       expect(await page.locator(`${control}:focus`).count(), control).toBe(1);
     }
@@ -74,9 +75,9 @@ describe("results.html", () => {
     const ring = (): Promise<string | null> => watched.page.textContent("#rings");
     await eventually(async () => (await ring()) === "2 of 2 are up");
     // Both nodes are killed at 3 s, and one restarts at 4 s.
-    for (let i = 0; i < 3; i++) await watched.page.keyboard.press("PageDown");
+    for (let i = 0; i < 3; i++) await watched.page.press("#axis", "PageDown");
     await eventually(async () => (await ring()) === "0 of 2 are up");
-    await watched.page.keyboard.press("PageDown");
+    await watched.page.press("#axis", "PageDown");
     await eventually(async () => (await ring()) === "1 of 2 are up");
     await watched.page.setViewportSize({ width: 375, height: 812 });
     const wrappedWords = `[...document.querySelectorAll(":is(th, td):not(:has(*))")].filter((cell) => {
