@@ -24,6 +24,7 @@ const BOTTOM_MARGIN = 20;
 const TOP_MARGIN = 8;
 /** Right margin, wide enough for half of the playhead's dot. */
 const RIGHT_MARGIN = 6;
+const TEXT_ROW_HEIGHT = 15;
 /** Width of a time label. */
 const TIME_WIDTH = 50;
 
@@ -49,8 +50,7 @@ export function drawTimeAxis(runs: readonly NamedRun[], moment: AxisMoment, shee
   if (first === undefined) return;
   context.font = "12px system-ui, sans-serif";
   context.textBaseline = "middle";
-  const outages = first.robots.outages;
-  const lanes = drawFaultLanes(first, outages, moment, sheet);
+  const lanes = drawFaultLanes(first, moment, sheet);
   const plot = { top: lanes * FAULT_LANE_HEIGHT + TOP_MARGIN, bottom: height - BOTTOM_MARGIN };
   const longest = runs.reduce((a, b) => (b.run.endS > a.run.endS ? b : a)).run;
   drawTicks(longest, moment, plot, sheet);
@@ -73,7 +73,7 @@ export function drawTimeAxis(runs: readonly NamedRun[], moment: AxisMoment, shee
   context.beginPath();
   context.arc(playheadX, plot.bottom, 5, 0, 2 * Math.PI);
   context.fill();
-  for (const i of runs.keys()) labelCurve(runs, i, moment, plot, sheet);
+  if (runs.length > 1) drawKey(runs, plot, sheet);
 }
 
 /** Returns the name of the CSS color for one of `count` curves. The style sheet defines four. */
@@ -97,11 +97,14 @@ interface Plot {
 }
 
 function drawFaultLanes(
-  { metadata }: RunData,
-  outages: readonly Outage[],
+  { metadata, robots }: RunData,
   moment: AxisMoment,
   { context, width, color }: Surface,
 ): number {
+  const crashes = (metadata.crashes ?? []).flatMap(({ atS = Infinity }, robot): Outage[] =>
+    atS <= moment.endS ? [{ robot, condition: "down", fromS: atS, toS: Infinity }] : [],
+  );
+  const outages = [...robots.outages, ...crashes];
   const partitions = metadata.faults.filter(({ kind }) => kind === "cut");
   const lanes = [
     { name: "partition", spans: partitions },
@@ -173,7 +176,8 @@ function labelYAxis(
 ): void {
   context.textAlign = "right";
   context.fillStyle = color("soft");
-  for (const share of [0, 0.5, 1]) {
+  const hasRoom = plot.bottom - plot.top >= 2 * TEXT_ROW_HEIGHT;
+  for (const share of hasRoom ? [0, 0.5, 1] : [0, 1]) {
     context.fillText(labelOf(share), LEFT_MARGIN - 8, heightOf(share, plot));
   }
   context.textAlign = "start";
@@ -273,39 +277,27 @@ function drawActivity({ messages }: RunData, moment: AxisMoment, plot: Plot, she
   }
 }
 
-/**
- * Vertical position of the first curve label, as a fraction of the plot's height. Further labels
- * are stacked below it.
- */
-const FIRST_LABEL_LEVEL = 0.88;
-const LABEL_SPACING = 0.2;
-const LETTER_WIDTH = 7;
+/** Length of the sample of a curve in the key, in pixels. */
+const KEY_LINE_WIDTH = 16;
 
-/** Draws a label to the left of a curve, unless the label would cover another curve. */
-function labelCurve(
-  runs: readonly NamedRun[],
-  index: number,
-  moment: AxisMoment,
-  plot: Plot,
-  { context, width, color }: Surface,
-): void {
-  const { name } = runs[index]!;
-  const share = FIRST_LABEL_LEVEL - index * LABEL_SPACING;
-  const positions = runs.map(({ run: { robots } }) => {
-    const level = robots.shares.findIndex((each) => each >= share);
-    return level < 0 ? Infinity : axisX(robots.sharesAtS[level]!, moment, width) - 8;
-  });
-  const x = positions[index]!;
-  const left = x - name.length * LETTER_WIDTH;
-  if (name === "" || x === Infinity || left < LEFT_MARGIN) return;
-  if (moment.hidesFuture && x > axisX(moment.atS, moment, width)) return;
-  if (positions.some((each) => each < x && each > left)) return;
-  context.fillStyle = color("paper");
-  context.fillRect(left, heightOf(share, plot) - 8, x - left, 16);
-  context.textAlign = "right";
-  context.fillStyle = color(curveColor(index, runs.length));
-  context.fillText(name, x, heightOf(share, plot));
-  context.textAlign = "start";
+/**
+ * Names the curves of a comparison in the lower right corner, which rising curves leave free. Labels
+ * beside the curves would have no room where these are close together.
+ */
+function drawKey(runs: readonly NamedRun[], plot: Plot, { context, width, color }: Surface): void {
+  const textWidth = Math.max(...runs.map(({ name }) => context.measureText(name).width));
+  const x = width - RIGHT_MARGIN - 8 - textWidth;
+  context.strokeStyle = color("paper");
+  context.lineWidth = 3;
+  context.lineJoin = "round";
+  for (const [i, { name }] of runs.entries()) {
+    const y = plot.bottom - 10 - (runs.length - 1 - i) * TEXT_ROW_HEIGHT;
+    context.fillStyle = color(curveColor(i, runs.length));
+    context.fillRect(x - 6 - KEY_LINE_WIDTH, y - 1.25, KEY_LINE_WIDTH, 2.5);
+    // The outline keeps the name legible on a curve that has stalled.
+    context.strokeText(name, x, y);
+    context.fillText(name, x, y);
+  }
 }
 
 function heightOf(share: number, { top, bottom }: Plot): number {
