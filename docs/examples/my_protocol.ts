@@ -34,7 +34,10 @@ export default {
   },
 
   // The observer measures each round. `reports` maps the number of
-  // each robot that is up to its report.
+  // each robot that is up to its report. Only a protocol that
+  // spreads words, such as flood, can omit it. That one sets
+  // `promisesConvergence` instead: true if every robot is sure to
+  // learn every word, and false if not.
   observe: () => (reports, round) => {
     const opinions = [...reports.values()];
     const tea = opinions.filter((each) => each === "tea").length;
