@@ -6,7 +6,6 @@
 import type { ProtocolChoice } from "../../robots/protocols/choice.ts";
 import { element, find } from "../../ui/web/client/dom.ts";
 import { showSlider } from "../../ui/web/client/fault_controls.ts";
-import { exampleSettings } from "./examples.ts";
 import { type ControlId, isRevealed } from "./lesson.ts";
 import {
   hasEffect,
@@ -20,7 +19,7 @@ import {
  * Cluster sizes selectable with the slider. A linear scale would make small clusters hard to
  * select.
  */
-const SIZES = [2, 5, 10, 20, 40, 100, 200, 500, 1000];
+export const SIZES = [2, 5, 10, 20, 40, 100, 200, 500, 1000];
 
 /** Each slider that maps directly to a setting, and the slider's unit. */
 const SLIDERS = [
@@ -41,7 +40,7 @@ const SLIDERS = [
 
 const MENUS = ["protocol", "topology", "exchange"] as const;
 
-const CONTROLS: readonly ControlId[] = [
+export const CONTROLS: readonly ControlId[] = [
   ...SLIDERS.map(([name]) => name),
   "robots",
   ...MENUS,
@@ -50,21 +49,28 @@ const CONTROLS: readonly ControlId[] = [
   "kill",
 ];
 
-export function listenToControls(change: (changed: Partial<Settings>) => void): void {
-  const robots = find("#robots", HTMLInputElement);
-  robots.addEventListener("input", () => change({ robots: SIZES[Number(robots.value)]! }));
-  for (const [name] of SLIDERS) {
+export interface ControlListener {
+  /** Receives a changed setting. `isDragging` says that more values of a slider may follow. */
+  change(changed: Partial<Settings>, isDragging?: boolean): void;
+  /** Called when the user lets go of a slider. */
+  release(): void;
+  chooseProtocol(name: string): void;
+}
+
+export function listenToControls({ change, release, chooseProtocol }: ControlListener): void {
+  for (const name of [...SLIDERS.map(([each]) => each), "robots"]) {
     const slider = find(`#${name}`, HTMLInputElement);
-    slider.addEventListener("input", () => change({ [name]: Number(slider.value) }));
+    slider.addEventListener("input", () => {
+      const value = Number(slider.value);
+      change({ [name]: name === "robots" ? SIZES[value] : value }, true);
+    });
+    slider.addEventListener("change", release);
   }
   for (const name of MENUS) {
     const menu = find(`#${name}`, HTMLSelectElement);
-    menu.addEventListener("change", () => {
-      if (name !== "protocol") return change({ [name]: menu.value });
-      change({ ...exampleSettings(menu.value), isEditing: !find("#editor").hidden });
-      // On a phone, the menu is far below the robots and their explanation.
-      scrollTo(0, 0);
-    });
+    menu.addEventListener("change", () =>
+      name === "protocol" ? chooseProtocol(menu.value) : change({ [name]: menu.value }),
+    );
   }
   find("#parameters").addEventListener("change", () => {
     const entries = parameterFields().map(({ name, value }) => [name, value.trim()] as const);

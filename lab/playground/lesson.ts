@@ -3,8 +3,16 @@
  *
  * @module
  */
+import { formatThousands, pluralize } from "../../lib/format.ts";
 import { EXAMPLES, exampleSettings } from "./examples.ts";
-import { DEFAULT_SETTINGS, type ManualFault, type Settings, toFragment } from "./settings.ts";
+import {
+  crashRateOf,
+  DEFAULT_SETTINGS,
+  type ManualFault,
+  ROUND_S,
+  type Settings,
+  toFragment,
+} from "./settings.ts";
 
 /** The ID of a form control. */
 export type ControlId =
@@ -13,9 +21,9 @@ export type ControlId =
 
 export interface LessonStep {
   readonly title: string;
-  /** The setup and a question. It must not reveal what happens. */
-  readonly text: string;
-  /** The answer, which appears once playback has shown it. */
+  /** Returns the setup, as the user has changed it, and a question. It must not reveal what happens. */
+  text(settings: Settings): string;
+  /** The answer for the step's own settings, which appears once playback has shown it. */
   readonly conclusion: string;
   readonly settings: Partial<Settings>;
   /** Controls that first appear in this step. */
@@ -25,7 +33,7 @@ export interface LessonStep {
 }
 
 /** Text shown while the editor is open. */
-export const EDITING: Pick<LessonStep, "title" | "text"> = {
+export const EDITING: Readonly<Record<"title" | "text", string>> = {
   title: "Edit a protocol",
   text: "Change the code and press Run. To share your code, download it, because links omit it.",
 };
@@ -34,7 +42,8 @@ export const EDITING: Pick<LessonStep, "title" | "text"> = {
 export const LESSON: readonly LessonStep[] = [
   {
     title: "Gossip spreads a secret",
-    text: "In hearsay, robots gossip. The blue one knows a secret, for now a single word. Every round, each robot contacts a random peer and they share what they know. How many rounds until all know it? Press Play.",
+    text: () =>
+      "In hearsay, robots gossip. The blue one knows a secret, for now a single word. Every round, each robot contacts a random peer and they share what they know. How many rounds until all know it? Press Play.",
     conclusion: "When all know the secret, the robots have converged.",
     settings: { robots: 10, quietMs: 600, seed: "1" },
     introduces: ["robots"],
@@ -42,7 +51,8 @@ export const LESSON: readonly LessonStep[] = [
   },
   {
     title: "Push versus pull",
-    text: "With push, a robot offers the word to its peer. With pull, it asks the peer for it. With push-pull, it does both. Which is fastest? Press Play.",
+    text: ({ exchange }) =>
+      `With push, a robot offers the word to its peer. With pull, it asks the peer for it. With push-pull, it does both. ${exchange === "all" ? "Which is fastest" : `How fast is ${exchange}`}? Press Play.`,
     conclusion:
       "Push is slow to find the last few robots, whereas with pull they ask for the word themselves.",
     settings: { robots: 40, exchange: "all", seed: "2" },
@@ -50,7 +60,10 @@ export const LESSON: readonly LessonStep[] = [
   },
   {
     title: "Message loss",
-    text: "The network now drops messages at random (red crosses), and nothing is retransmitted. Can the word still reach every robot? Press Play.",
+    text: ({ loss }) =>
+      loss > 0
+        ? `The network now drops ${loss}% of the messages at random (red crosses), and nothing is retransmitted. Can the word still reach every robot? Press Play.`
+        : "The network drops no messages. How long does the word take to reach every robot? Press Play.",
     conclusion:
       "Later rounds fill the gaps. With 30% loss, that takes about twice as long as without. Now set Loss to 50%.",
     settings: { robots: 20, loss: 30, seed: "3" },
@@ -59,7 +72,8 @@ export const LESSON: readonly LessonStep[] = [
   },
   {
     title: "Partition and recovery",
-    text: "The secret now has 20 words, one per robot. For the first ten rounds, a partition drops every message between the two halves. How much can a robot learn? Press Play.",
+    text: ({ words, robots, faults }) =>
+      `The secret now has ${pluralize(words, "word")}, ${words === robots ? "one per robot" : "and a word starts on only one robot"}. ${describeCuts(faults)}. How much can a robot learn? Press Play.`,
     conclusion:
       "The chart stalls at 50%, below the dotted prediction for an intact network. Once the partition heals, gossip fills in the rest.",
     settings: {
@@ -72,7 +86,8 @@ export const LESSON: readonly LessonStep[] = [
   },
   {
     title: "Finding an average",
-    text: "Gossip can also compute. Each robot starts with its own number. In every round, it gives half of what it holds to a random peer, and shows its estimate of the average. Will they agree? Press Play.",
+    text: () =>
+      "Gossip can also compute. Each robot starts with its own number. In every round, it gives half of what it holds to a random peer, and shows its estimate of the average. Will they agree? Press Play.",
     conclusion:
       "No robot has seen all the numbers. This is push-sum, and it relies on every message. Now set Loss to 30%.",
     settings: { ...EXAMPLES["push-sum"]!.settings, protocol: "push-sum" },
@@ -81,7 +96,8 @@ export const LESSON: readonly LessonStep[] = [
   },
   {
     title: "Detecting a failure",
-    text: "One robot crashes in round 10, without telling anyone. Every ten rounds, each robot pings just one peer, and gossips if it gets no answer. How do all of them find out? Press Play.",
+    text: (settings) =>
+      `${describeCrashes(settings)}. Every ten rounds, each robot pings just one peer, and gossips if it gets no answer. Who finds out, and how? Press Play.`,
     conclusion:
       "This is SWIM. A suspicion spreads fast, but the verdict waits, so that a slow robot has time to object.",
     settings: { ...EXAMPLES["swim"]!.settings, protocol: "swim" },
@@ -134,4 +150,25 @@ export function isRevealed(control: ControlId, settings: Settings): boolean {
   if (LESSON.slice(0, lesson).some(({ introduces }) => introduces.includes(control))) return true;
   if (control === "cut" || control === "kill") return faults.some(({ kind }) => kind === control);
   return settings[control] !== presetOf(lesson)[control];
+}
+
+function describeCuts(faults: readonly ManualFault[]): string {
+  const spans = faults
+    .filter(({ kind }) => kind === "cut")
+    .map(
+      ({ fromMs, toMs }) => `from round ${roundAt(fromMs)} ${toMs ? `to ${roundAt(toMs)}` : "on"}`,
+    );
+  if (spans.length === 0) return "There is no partition";
+  return `A partition drops every message between the two halves ${spans.join(" and ")}`;
+}
+
+function describeCrashes(settings: Settings): string {
+  const count = Math.round(crashRateOf(settings) * settings.robots);
+  if (count === 0) return "No robot crashes";
+  const who = count === 1 ? "One robot crashes" : `${count} robots crash`;
+  return `${who} in round ${roundAt(settings.crashAtMs)}, without telling anyone`;
+}
+
+function roundAt(timeMs: number): string {
+  return formatThousands(timeMs / 1000 / ROUND_S, 1);
 }

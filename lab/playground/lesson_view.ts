@@ -14,7 +14,7 @@ import {
 } from "../../results/observation_charts.ts";
 import { element, find } from "../../ui/web/client/dom.ts";
 import { convergedAtS, type Panel } from "../../ui/web/client/player.ts";
-import type { SimulatedRun } from "./simulator.ts";
+import type { SimulatedRun } from "./record_runs.ts";
 import { EXAMPLES } from "./examples.ts";
 import { EDITING, isPreset, LESSON } from "./lesson.ts";
 import { ROUND_S, type Settings } from "./settings.ts";
@@ -24,20 +24,21 @@ export type PlayedRun = Panel & Omit<SimulatedRun, "metadata" | "blocks">;
 export function showLesson(settings: Settings): void {
   const { lesson } = settings;
   const isInLesson = lesson > 0;
-  const { title, text } =
-    LESSON[lesson - 1] ?? (settings.isEditing ? EDITING : exampleText(settings));
+  const { title, text } = explanationOf(settings);
   find("main").classList.toggle("in-lesson", isInLesson);
-  find("#step-number").textContent = isInLesson
-    ? `The hearsay lesson, step ${lesson} of ${LESSON.length}`
-    : "The hearsay playground";
+  find("#step-number").textContent = `The hearsay lesson, step ${lesson} of ${LESSON.length}`;
+  find("#step-number").hidden = !isInLesson;
+  // The browser's list of previous pages shows this.
+  document.title = `${title} · hearsay`;
   find("#step-title").textContent = title;
-  find("#step-text").textContent = text;
+  // Screen readers announce each replacement.
+  if (find("#step-text").textContent !== text) find("#step-text").textContent = text;
   find("#step-next").textContent = isInLesson ? "Next" : "Start the lesson";
   find("#step-back").hidden = lesson <= 1;
   find("#step-play").hidden = !isInLesson;
   find("#step-skip").hidden = lesson !== 1;
   find("#step-changed span").textContent = isInLesson
-    ? "This step describes the original settings."
+    ? "The settings differ from this step's."
     : "The settings differ from the example's.";
   find("#step-changed").hidden = settings.isEditing || isPreset(settings);
 }
@@ -80,7 +81,10 @@ export function resultAtS({ lesson }: Settings, results: readonly PlayedRun[]): 
   return Math.ceil(Math.max(...results.map(({ run }) => convergedAtS(run))) / ROUND_S) * ROUND_S;
 }
 
-function exampleText(settings: Settings): typeof EDITING {
+function explanationOf(settings: Settings): typeof EDITING {
+  const step = LESSON[settings.lesson - 1];
+  if (step !== undefined) return { title: step.title, text: step.text(settings) };
+  if (settings.isEditing) return EDITING;
   const { title, text, watch, suggestion } = EXAMPLES[settings.protocol]!;
   const sentences = isPreset(settings) ? [text, watch, suggestion] : [text, suggestion];
   return { title, text: sentences.join(" ") };
@@ -99,15 +103,10 @@ function observedCurves(observation: RunObservation, previous?: RunObservation):
   ${empty.length > 0 && html`<p class="hint">Not measured in this run: ${empty.join(", ")}.</p>`}`;
 }
 
-function curvesOf(
-  { name, outcome, verdict, rows, caveats }: PlayedRun,
-  previous?: GossipResult,
-): Html {
+function curvesOf({ name, outcome, rows, caveats }: PlayedRun, previous?: GossipResult): Html {
   const { observation, deliveries } = outcome.result!;
-  // The answer has the first cause, and the warnings are above the player.
-  const notes = caveats
-    .slice(verdict.status === "passed" ? 0 : 1)
-    .filter(([label]) => label !== "warning");
+  // The warnings are above the player.
+  const notes = caveats.filter(([label]) => label !== "warning");
   const sentences = rowElements([...rows, ...notes]);
   const ages =
     deliveries && coverageByAgeChart(deliveries.coverageMs, previous?.deliveries?.coverageMs);

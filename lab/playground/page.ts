@@ -82,7 +82,8 @@ function menu(id: string, label: string, values: readonly string[]): string {
 
 const PANEL = markup(`<div class="panel">
 <section class="lesson" aria-labelledby="step-title">
-<p id="step-number"></p><h1 id="step-title"></h1>
+${menu("protocol", "Protocol", PROTOCOLS)}
+<p id="step-number"></p><h1 id="step-title" tabindex="-1"></h1>
 <div id="explanation"><p id="step-text" aria-live="polite"></p>
 <p id="step-changed" class="hint"><span></span> <button type="button" id="step-reset">Restore them</button></p></div>
 <p id="result" role="status"></p>
@@ -90,7 +91,6 @@ const PANEL = markup(`<div class="panel">
 </section>
 <div class="row faults"><button type="button" id="cut">Partition</button><button type="button" id="kill">Kill a robot</button></div>
 <section class="settings" aria-label="Settings">
-${menu("protocol", "Protocol", PROTOCOLS)}
 ${setting("loss", "Loss", 5)}
 <div class="advanced"><button type="button" id="edit"></button><p id="not-editable" class="hint">Anti-entropy is part of the engine. Choose another protocol to edit it, or write your own.</p></div>
 <div id="parameters" class="advanced" role="group" aria-label="Parameters of the protocol"></div>

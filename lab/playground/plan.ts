@@ -3,10 +3,8 @@
  *
  * @module
  */
-import { DELAY_MS_MAX, type Rule } from "../../lib/faults/plan.ts";
 import { joinParameters, splitParameters } from "../../lib/gossip/parameters.ts";
 import { buildGraph, formatTopology, TOPOLOGY_DEFAULTS } from "../../lib/gossip/topology.ts";
-import { robotName } from "../../lib/ids.ts";
 import {
   chooseProtocol,
   hasWinner,
@@ -20,8 +18,9 @@ import { ownCommand } from "./browser_files.ts";
 import { endMsMax } from "../simulator/limits.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
 import { planSimulation } from "../sweep/plan.ts";
+import { type ManualPlan, planManualFaults } from "./manual_faults.ts";
 import {
-  CRASH_WINDOW_MS,
+  crashRateOf,
   hasEffect,
   isEditable,
   type LIMITS,
@@ -45,7 +44,7 @@ const HOP_MS = 500;
 /** The names of the settings in an error, as a page has no flags. */
 const NAMES = spellingOf((name, flag) => (name === "publishEveryMs" ? "a stream" : flag.slice(2)));
 
-export interface PlaygroundPlan {
+export interface PlaygroundPlan extends Pick<ManualPlan, "crashed" | "notice"> {
   readonly scenario: RobotScenario;
   readonly commands: { readonly simulated: string; readonly real: string };
 }
@@ -66,7 +65,7 @@ export function protocolOf(settings: Settings, module?: ProtocolModule): Protoco
 
 /** Plans one run. @throws UserError if the settings do not fit together. */
 export function planOf(settings: Settings, protocol = protocolOf(settings)): PlaygroundPlan {
-  const { seed, robots, topology, loss, duplicate, delayMs, crash, crashAtMs, faults } = settings;
+  const { seed, robots, topology, loss, duplicate, delayMs, crashAtMs, faults } = settings;
   const effective = (name: keyof typeof LIMITS): number | undefined =>
     hasEffect(name, settings, protocol) ? settings[name] : undefined;
   const scenarioOf = (given: SettingValues): RobotScenario =>
@@ -97,61 +96,44 @@ export function planOf(settings: Settings, protocol = protocolOf(settings)): Pla
     loss: loss / 100 || undefined,
     duplicate: duplicate / 100 || undefined,
     delayMs: delayMs || undefined,
-    crash: crash / 100 || undefined,
+    crash: crashRateOf(settings) || undefined,
     crashAtMs: crashAtMs || undefined,
   };
   // The manual faults and the time limit depend on the length and the graph of the run.
   const base = scenarioOf(given);
   const limitMs = hasWinner(base) ? timeLimitMs(settings, base) : endMsMax(base);
   const hasFaults = base.plan.rules.length + faults.length > 0;
+  const { rules, crashed, namesCrashed, notice } = planManualFaults(faults, base, limitMs);
   const options: SettingValues = {
     ...given,
-    faults:
-      faults.length > 0 ? JSON.stringify({ rules: faultRules(settings, limitMs) }) : undefined,
+    ...(namesCrashed && { crash: undefined, crashAtMs: undefined }),
+    faults: rules.length > 0 ? JSON.stringify({ rules }) : undefined,
     // Only a promise has a deadline, and faults would prevent that from applying.
     timeoutMs:
       hasWinner(base) && (hasFaults || !protocol.promisesConvergence) ? limitMs : undefined,
   };
+  const isStalled = rules.some(
+    (rule) =>
+      (rule.kind === "partition" && rule.untilMs === undefined) ||
+      (rule.kind === "crash" && rule.afterMs! + rule.downMs > limitMs),
+  );
   const realOptions: SettingValues = {
     ...options,
     // Without any fault option, a real run would add faults as a demonstration.
     ...(!hasFaults && { loss: 0 }),
-    // Real robots may need more time, so only a fault that never ends keeps the time limit.
-    ...(faults.every(({ toMs }) => toMs !== undefined) && { timeoutMs: undefined }),
+    // Real robots may need more time, so only a fault that can prevent the end keeps the time limit.
+    ...(!isStalled && { timeoutMs: undefined }),
     waitForAll: hasWinner(base),
   };
   return {
     scenario: scenarioOf(options),
+    crashed,
+    notice,
     commands: {
       simulated: ownCommand("sim", settingArguments(options)),
       real: ownCommand("run", settingArguments(realOptions)),
     },
   };
-}
-
-function faultRules(settings: Settings, limitMs: number): Rule[] {
-  const { robots, faults } = settings;
-  const half = Array.from({ length: Math.floor(robots / 2) }, (_, robot) => robotName(robot));
-  return faults.map((fault): Rule => {
-    const { fromMs, toMs } = fault;
-    if (fault.kind === "cut") {
-      return {
-        kind: "partition",
-        groups: [half],
-        afterMs: fromMs,
-        ...(toMs !== undefined && { untilMs: toMs }),
-      };
-    }
-    return {
-      kind: "crash",
-      robots: [robotName(fault.robot)],
-      everyMs: CRASH_WINDOW_MS,
-      // A crash rule always restarts the robot, so schedule that for after the time limit.
-      downMs: Math.max(0, Math.min((toMs ?? limitMs + 1) - fromMs, DELAY_MS_MAX)),
-      afterMs: fromMs,
-      untilMs: fromMs + CRASH_WINDOW_MS,
-    };
-  });
 }
 
 function timeLimitMs(settings: Settings, { topology }: RobotScenario): number {

@@ -38,7 +38,7 @@ const EXCHANGES: readonly Exchange[] = ["push", "pull", "push-pull"];
 
 /**
  * A fault injected by the user. Times are milliseconds since the start of the run. Without `toMs`,
- * the fault never ends.
+ * the fault never ends, which makes a kill a permanent crash.
  */
 export type ManualFault =
   /** Partitions the cluster into two halves. */
@@ -183,6 +183,12 @@ export function hasEffect(name: string, settings: Settings, choice?: ProtocolCho
 export function publishEveryMsOf(settings: Settings, choice?: ProtocolChoice): number {
   const name = choice?.wraps ?? settings.protocol;
   return settings.publishEveryMs || (needsStream({ name }) ? PUBLISH_STEP_MS : 0);
+}
+
+/** Returns the fraction of the robots that crash for good. A lesson never rounds it down to none. */
+export function crashRateOf({ crash, robots, lesson }: Settings): number {
+  const rate = crash / 100;
+  return lesson > 0 && rate > 0 && Math.round(rate * robots) === 0 ? 1 / robots : rate;
 }
 
 /** Checks whether a protocol is written as a protocol file. Only anti-entropy is not. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { find } from "../../ui/web/client/dom.ts";
-import type { PlaygroundRequest, PlaygroundResult } from "./simulator.ts";
+import type { PlaygroundRequest, PlaygroundResult } from "./record_runs.ts";
 
 /**
  * How long to wait for a result before showing the busy indicator. If the worker is still

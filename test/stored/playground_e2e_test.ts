@@ -5,8 +5,11 @@ import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 
 import { buildPlayground } from "../../lab/playground/build.ts";
-import { parseFragment } from "../../lab/playground/settings.ts";
+import { recordRuns } from "../../lab/playground/record_runs.ts";
+import { parseFragment, type Settings } from "../../lab/playground/settings.ts";
 import { openWatched, startChromium } from "../../tools/chromium.ts";
+import { isUp } from "../../ui/web/client/robots.ts";
+import { RunData } from "../../ui/web/client/run.ts";
 import { tempDirectory } from "../support/hearsay.ts";
 import { parseLines, readText } from "./support.ts";
 
@@ -18,6 +21,24 @@ const LINKS = parseLines<{ fragment: string; settings: { isEditing: boolean } }>
 
 test.for(LINKS)("a link keeps its settings and faults (%#)", ({ fragment, settings }) => {
   expect(parseFragment(fragment.slice(1))).toMatchObject(settings);
+});
+
+const KILLS = parseLines<{ fragment: string; settings: Settings }>(
+  readText(SAMPLES, "kills.jsonl"),
+);
+
+test.for(KILLS)("a link keeps its kills, and they all happen (%#)", ({ fragment, settings }) => {
+  expect(parseFragment(fragment.slice(1))).toEqual(settings);
+  const result = recordRuns({ settings, draft: undefined });
+  if (result.kind === "problem") throw new Error(result.text);
+  const { metadata, blocks } = result.runs[0]!;
+  const run = new RunData(metadata);
+  for (const block of blocks) run.add(block);
+  for (const fault of settings.faults.filter((each) => each.kind === "kill")) {
+    const isUpAt = (atMs: number): boolean => isUp(run.robots.at(fault.robot, (atMs + 2) / 1000));
+    expect(isUpAt(fault.fromMs)).toBe(false);
+    expect(isUpAt(fault.toMs ?? run.endS * 1000 - 2)).toBe(fault.toMs !== undefined);
+  }
 });
 
 test("a link opens the browser's draft, which runs with the link's settings", async () => {

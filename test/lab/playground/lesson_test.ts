@@ -1,19 +1,24 @@
 /** Tests that the playground's faults stay as set, and that the lesson and the examples describe their runs. */
 import { describe, expect, it } from "vitest";
 
+import { CONTROLS, SIZES } from "../../../lab/playground/controls.ts";
 import { RunRecording } from "../../../lab/replay/run_recording.ts";
 import { EXAMPLES, exampleSettings } from "../../../lab/playground/examples.ts";
 import { planOf } from "../../../lab/playground/plan.ts";
-import { LESSON, presetOf } from "../../../lab/playground/lesson.ts";
+import { isRevealed, LESSON, presetOf } from "../../../lab/playground/lesson.ts";
 import {
+  hasEffect,
+  LIMITS,
   parseFragment,
   type Settings,
   toFragment,
   variantsOf,
 } from "../../../lab/playground/settings.ts";
+import { PermanentCrashes } from "../../../lib/faults/permanent_crashes.ts";
 import type { SimulationOutcome } from "../../../lib/simulation/outcome.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import { PROTOCOL_NAMES } from "../../../robots/protocols/choice.ts";
+import { assignWords } from "../../../robots/secret/distribute.ts";
 import { type Knowledge, Robots } from "../../../ui/web/client/robots.ts";
 
 interface Played extends SimulationOutcome {
@@ -59,12 +64,9 @@ describe("playground faults", () => {
     expect(fired).toEqual([result!.messages.sent]);
   });
 
-  it.each(["loss=90", "cut=0-", "kill=r2:0-", "kill=r2:5000-"])(
-    "does not converge with %s",
-    (fault) => {
-      expect(play(parseFragment(`robots=20&${fault}`)).rounds).toBeUndefined();
-    },
-  );
+  it.each(["loss=90", "cut=0-"])("does not converge with %s", (fault) => {
+    expect(play(parseFragment(`robots=20&${fault}`)).rounds).toBeUndefined();
+  });
 
   it("converges after a partition that outlasts the default time limit", () => {
     expect(play(parseFragment("cut=0-12000")).rounds).toBeGreaterThan(120);
@@ -111,6 +113,88 @@ describe("lesson", () => {
     expect([curve[9]!.robotsUp, curve[11]!.robotsUp]).toEqual([20, 19]);
     expect(values["detected"]).toBe(1);
     expect(values["verdict_s"]).toBeGreaterThan(3 * values["suspicion_s"]!);
+  });
+});
+
+describe("a lesson step with changed settings", () => {
+  const range = ([min, max]: readonly [number, number], step: number): number[] =>
+    Array.from({ length: (max - min) / step + 1 }, (_, i) => min + i * step);
+  const cuts = ["", "cut=0-1000", "cut=0-450", "cut=320-", "cut=0-1000&cut=1100-1250"];
+  const CHANGES: Partial<Record<(typeof CONTROLS)[number], Partial<Settings>[]>> = {
+    exchange: (["push", "pull", "push-pull", "all"] as const).map((exchange) => ({ exchange })),
+    loss: range(LIMITS.loss, 5).map((loss) => ({ loss })),
+    words: range(LIMITS.words, 1).map((words) => ({ words })),
+    cut: cuts.map((link) => ({ faults: parseFragment(link).faults })),
+    robots: [{}],
+  };
+
+  /** Returns each value of each control that a step offers, with each number of robots. */
+  function offered(lesson: number): Settings[] {
+    const preset = presetOf(lesson);
+    const { protocol } = planOf(variantsOf(preset)[0]!).scenario;
+    return CONTROLS.filter((name) => isRevealed(name, preset) && hasEffect(name, preset, protocol))
+      .flatMap((name) => CHANGES[name] ?? expect.fail(`no values for ${name}`))
+      .flatMap((change) => SIZES.map((robots) => ({ ...preset, ...change, robots })));
+  }
+
+  /** Returns the phrases that a step must have, according to the scenarios that it simulates. */
+  function phrasesOf(settings: Settings): string[] {
+    const scenarios = variantsOf(settings).map((variant) => planOf(variant).scenario);
+    const scenario = scenarios[0]!;
+    const { plan, words, robots, protocol, gossipMs } = scenario;
+    const crashes = new PermanentCrashes(plan, scenario);
+    const shares = [...assignWords(words, scenario, crashes).values()];
+    const loss = plan.rules.find((rule) => rule.kind === "loss");
+    const spans = plan.rules
+      .filter((rule) => rule.kind === "partition")
+      .map(
+        ({ afterMs, untilMs }) =>
+          `from round ${afterMs! / gossipMs} ${untilMs ? `to ${untilMs / gossipMs}` : "on"}`,
+      );
+    const crashed = robots - crashes.survivors;
+    expect(shares.flat()).toHaveLength(words);
+    switch (settings.lesson) {
+      case 1:
+        expect([shares.length, protocol.parameters]).toMatchObject([
+          1,
+          { fanout: 1, exchange: "push-pull" },
+        ]);
+        return ["a single word"];
+      case 2:
+        return [
+          scenarios.length === 3
+            ? "Which is fastest?"
+            : `How fast is ${protocol.parameters["exchange"]}?`,
+        ];
+      case 3:
+        return [loss ? `drops ${Math.round(loss.rate * 100)}% of` : "drops no messages"];
+      case 4:
+        return [
+          `has ${words} word`,
+          shares.length === robots && words === robots ? "one per robot" : "on only one robot",
+          spans.length > 0 ? `halves ${spans.join(" and ")}.` : "no partition",
+        ];
+      case 5:
+        expect(protocol.name).toBe("push-sum");
+        return ["its own number"];
+      default:
+        expect([crashed > 0, crashes.lastMs / gossipMs]).toEqual([true, 10]);
+        expect(protocol.parameters["probeMs"]).toBe(10 * gossipMs);
+        return [`${crashed === 1 ? "One robot crashes" : `${crashed} robots crash`} in round 10,`];
+    }
+  }
+
+  it.each([1, 2, 3, 4, 5, 6])(
+    "step %i describes its run for every setting that it offers",
+    (lesson) => {
+      for (const settings of offered(lesson))
+        for (const phrase of phrasesOf(settings))
+          expect(LESSON[lesson - 1]!.text(settings), toFragment(settings)).toContain(phrase);
+    },
+  );
+
+  it.each([2, 5])("in step 6 with %i robots, the others detect the crash", (robots) => {
+    expect(valuesOf({ ...presetOf(6), robots })["detected"]).toBe(1);
   });
 });
 

@@ -28,7 +28,7 @@ import { byTier, LONG } from "../../support/runs.ts";
 const ROOT = join(import.meta.dirname, "../../..");
 
 /** Page script that lists the essential elements that are off screen or covered. */
-const FIND_OBSCURED = `[...document.querySelectorAll("#step-title, #step-next, #play, #secret-words, #rings canvas, .faults button:not([hidden])")]
+const FIND_OBSCURED = `[...document.querySelectorAll("#protocol, #step-title, #step-next, #play, #secret-words, #rings canvas, .faults button:not([hidden])")]
   .filter((each) => each.checkVisibility())
   .filter((each) => {
     const { top, bottom, left, right } = each.getBoundingClientRect();
@@ -71,7 +71,7 @@ async function open(settings: string): Promise<WatchedPage> {
 async function pauseAtStart(page: Page): Promise<void> {
   // If playback has already ended, the first click restarts it.
   await page.evaluate('play.click(); if (play.dataset.playing === "true") play.click()');
-  await page.keyboard.press("Home");
+  await page.press("#axis", "Home");
 }
 
 /** Uses a shell to run a command copied from the page. */
@@ -118,6 +118,7 @@ describe("playground", () => {
     [
       "seed=it's&robots=20&words=9&fanout=2&exchange=pull&loss=30&duplicate=20&delayMs=35",
       "robots=12&words=3&cut=100-700&kill=r3:150-400&kill=r9:200-&exchange=push&delayMs=0",
+      "robots=20&topology=grid&loss=20&kill=r7:447-",
       "protocol=rumor&protocol.k=6&protocol.fanout=2&topology=small-world&degree=6&rewire=0.25&robots=20&words=3",
     ],
     [
@@ -126,6 +127,10 @@ describe("playground", () => {
       "topology=tree&children=3&robots=20&exchange=pull&cut=100-400&kill=r2:50-300",
       "protocol=flood&topology=scale-free&links=3&robots=40&delayMs=0",
       "robots=20&loss=90",
+      "robots=2&kill=r1:0-&kill=r2:50-",
+      "protocol=swim&robots=20&crash=5&crashAtMs=1000&kill=r1:2000-",
+      "protocol=push-sum&kill=r3:300-800&kill=r5:400-",
+      "protocol=plumtree&topology=grid&words=3&kill=r4:5100-",
       "robots=300&words=2&seed=3&loss=10",
       "robots=20&words=20&exchange=pull&loss=10&cut=100-400",
     ],
@@ -182,7 +187,7 @@ describe("playground", () => {
     const { page, errors } = await open("robots=10&lesson=1");
     await pauseAtStart(page);
     await eventually(async () => (await page.textContent("#rings")) === "1 of 10 know the word");
-    await page.keyboard.press("End");
+    await page.press("#axis", "End");
     await eventually(async () => (await page.textContent("#rings")) === "10 of 10 know the word");
     expect(errors).toEqual([]);
   });
@@ -197,9 +202,9 @@ describe("playground", () => {
     expect(await page.textContent("#step-number")).toContain("hearsay");
     expect(await known.count()).toBe(1);
     expect(await page.evaluate(curvePixels)).toBeLessThan(100);
-    for (let round = 0; round < 9; round++) await page.keyboard.press("PageDown");
+    for (let round = 0; round < 9; round++) await page.press("#axis", "PageDown");
     expect(await known.count()).toBe(10);
-    await page.keyboard.press("End");
+    await page.press("#axis", "End");
     expect(await known.count()).toBe(20);
     await eventually(async () => (await page.evaluate<number>(curvePixels)) > 100);
     expect(errors).toEqual([]);
@@ -222,19 +227,20 @@ describe("playground", () => {
   );
 
   it("does not deny that a run converged before a fault that never ends", async () => {
-    const { page } = await open("robots=5&kill=r2:5000-");
+    const { page } = await open("robots=2&kill=r1:5000-&kill=r2:5000-");
     expect(await page.textContent("#result")).toMatch(
       /^Inconclusive: a fault undid the convergence/,
     );
+    expect(await page.textContent("#notice")).toContain("A run needs a survivor");
   });
 
   it("clicking a message shows its content", async () => {
     // Robots are drawn in a circle, so with two robots every message passes through the center.
     const { page, errors } = await open("robots=2&delayMs=100");
     await pauseAtStart(page);
-    await page.keyboard.press("PageDown");
+    await page.press("#axis", "PageDown");
     await eventually(async () => {
-      await page.keyboard.press("ArrowRight");
+      await page.press("#axis", "ArrowRight");
       await page.click("#rings canvas");
       return /^r\d to r\d, received after \d+\.\d ms: \{.*"words"/.test(
         (await page.textContent("#about"))!,
@@ -246,13 +252,13 @@ describe("playground", () => {
   it("lets the user start, heal and undo a partition at the current playback position", async () => {
     const { page } = await open("robots=20&delayMs=20");
     await pauseAtStart(page);
-    await page.keyboard.press("PageDown");
+    await page.press("#axis", "PageDown");
     const before = await page.textContent("#trace");
     await page.click("#cut");
     await eventually(async () => (await page.textContent("#trace")) !== before);
     expect(await page.evaluate("location.hash")).toMatch(/&cut=\d+-$/);
     expect(await page.textContent("#cut")).toBe("Heal partition");
-    await page.keyboard.press("PageDown");
+    await page.press("#axis", "PageDown");
     await page.click("#cut");
     expect(await page.evaluate("location.hash")).toMatch(/&cut=\d+-\d+$/);
     await page.click("#undo");
@@ -262,7 +268,7 @@ describe("playground", () => {
   it("leaves a paused run unchanged if a partition is started and immediately healed", async () => {
     const { page } = await open("robots=20");
     await pauseAtStart(page);
-    await page.keyboard.press("PageDown");
+    await page.press("#axis", "PageDown");
     const pausedAt = await page.textContent("#seconds");
     const before = await page.textContent("#trace");
     await page.click("#cut");
@@ -295,7 +301,7 @@ describe("playground", () => {
         expect(await page.evaluate(FIND_OBSCURED)).toEqual([]);
         expect(await page.textContent("#result")).toBe("");
         expect(await page.textContent("#rings")).not.toContain("kB");
-        await page.keyboard.press("End");
+        await page.press("#play", "End");
         await page.locator("#result .conclusion").waitFor();
         await page.click("#play");
         await page.click("#step-next");
@@ -324,7 +330,7 @@ describe("playground", () => {
       await eventually(async () => (await page.textContent("#trace")) !== previous);
       trace = await page.textContent("#trace");
       await page.locator("#rings canvas").first().press("ArrowDown");
-      await page.keyboard.press("End");
+      await page.press("#axis", "End");
       expect(await page.textContent("#round")).toBe(`round ${rounds}`);
       expect(rounds / Number(await page.inputValue("#speed"))).toBeLessThanOrEqual(secondsMax);
       expect(await page.locator(".legend li:visible").count()).toBe(keys);
@@ -334,10 +340,106 @@ describe("playground", () => {
     expect(errors).toEqual([]);
   });
 
+  it("after Kill, the survivors converge, and after Revive, all robots do", async () => {
+    const { page, errors } = await open("robots=40&loss=30");
+    await pauseAtStart(page);
+    for (let round = 0; round < 4; round++) await page.press("#axis", "PageDown");
+    await page.click("#kill");
+    await expectText(page, "#result .passed", "All 39 survivors");
+    await page.press("#axis", "PageDown");
+    await page.getByRole("button", { name: "Revive r1" }).click();
+    await expectText(page, "#result .passed", "All 40 robots");
+    expect(errors).toEqual([]);
+  });
+
+  it("does not offer to kill a robot that the slider has crashed", async () => {
+    const { page } = await open("protocol=swim&robots=2&crash=50&crashAtMs=1000");
+    await pauseAtStart(page);
+    await page.press("#rings canvas", "ArrowDown");
+    expect(await page.isEnabled("#kill")).toBe(true);
+    await page.press("#axis", "End");
+    await expectText(page, "#about", "r1 has crashed for good");
+    expect(await page.isEnabled("#kill")).toBe(false);
+  });
+
+  it("Back and Forward go through steps and protocols, and a slider adds no entry", async () => {
+    const { page, errors } = await openWatched(browser);
+    await page.goto(pageUrl);
+    const length = await page.evaluate<number>("history.length");
+    await page.press("#step-next", "Enter");
+    for (let i = 0; i < 2; i++) await page.press("#robots", "ArrowLeft");
+    await page.press("#step-next", "Enter");
+    expect(await page.evaluate("history.length")).toBe(length + 2);
+    await page.goBack();
+    await expectText(page, "#step-number", "step 2");
+    expect(await page.textContent("#robots-shown")).toBe("10");
+    await page.goForward();
+    await expectText(page, "#step-number", "step 3");
+    await page.evaluate("history.go(-2)");
+    await expectText(page, "#step-number", "step 1");
+    await page.press("#step-skip", "Enter");
+    expect(await page.evaluate("document.activeElement.id")).toBe("step-title");
+    await page.selectOption("#protocol", "rumor");
+    await page.goBack();
+    await expectText(page, "#step-title", "Anti-entropy");
+    expect(errors).toEqual([]);
+  });
+
+  it("a long drag of a slider leaves its last value in the URL", async () => {
+    const { page } = await open("robots=2");
+    // Chromium ignores all but 200 changes of the history in ten seconds, and Safari throws.
+    const writes = await page.evaluate(`{
+      let writes = 0;
+      const replace = history.replaceState.bind(history);
+      history.replaceState = (...args) => (writes++, replace(...args));
+      for (let i = 0; i < 250; i++) {
+        loss.value = 5 * (i % 10);
+        loss.dispatchEvent(new Event("input"));
+      }
+      loss.dispatchEvent(new Event("change"));
+      writes;
+    }`);
+    expect(writes).toBe(1);
+    expect(await page.evaluate("location.hash")).toContain("&loss=45&");
+  });
+
+  it.each(["Space", "PageDown", "End"])(
+    "%s scrolls, unless the player has the focus",
+    async (key) => {
+      const { page } = await open("robots=40&loss=50");
+      await page.setViewportSize({ width: 390, height: 844 });
+      await pauseAtStart(page);
+      await page.click("#step-text");
+      await page.evaluate("scrollTo(0, 0)");
+      await page.keyboard.press(key);
+      await eventually(() => page.evaluate<boolean>("scrollY > 0"));
+      expect(await page.textContent("#seconds")).toBe("0.00 s");
+      await page.press("#axis", key);
+      await eventually(async () => (await page.textContent("#seconds")) !== "0.00 s");
+    },
+  );
+
+  it.for([390, 1280])(
+    "names all three curves of step 2 on a screen %i pixels wide",
+    async (width) => {
+      const { page } = await openWatched(browser, { viewport: { width, height: 844 } });
+      await page.goto(`${pageUrl}#lesson=2&robots=40&exchange=all&seed=2`);
+      await page.locator(".ring .name").nth(2).waitFor();
+      await page.evaluate(
+        `window.texts = []; axis.getContext("2d").fillText = (text) => texts.push(text); 0`,
+      );
+      await page.press("#axis", "End");
+      await eventually(() => page.evaluate<boolean>("texts.length > 0"));
+      expect(await page.evaluate("texts")).toEqual(
+        expect.arrayContaining(["push", "pull", "push-pull"]),
+      );
+    },
+  );
+
   it("Kill repeats a finished run with a robot down, until Revive brings it back", async () => {
     const { page, errors } = await open("protocol=push-sum");
     await pauseAtStart(page);
-    await page.keyboard.press("End");
+    await page.press("#axis", "End");
     await page.click("#kill");
     await expectText(page, "#rings", "9 of 10");
     expect(page.url()).toMatch(/kill=r1%3A0-$/);
@@ -356,11 +458,11 @@ describe("playground", () => {
       await page.goto(pageUrl);
       await page.click("#step-skip");
       for (const protocol of PROTOCOL_NAMES) {
-        await page.locator("#protocol").scrollIntoViewIfNeeded();
         await page.selectOption("#protocol", protocol);
         await expectText(page, "#setup", protocol);
         await page.evaluate("back.click()");
-        await page.keyboard.press("End");
+        await page.press("#axis", "End");
+        await page.evaluate("scrollTo(0, 0)");
         await page.evaluate("new Promise(requestAnimationFrame)");
         // On a phone, the fault buttons and the secret may need scrolling.
         const obscured = await page.evaluate<string[]>(FIND_OBSCURED);
@@ -425,7 +527,7 @@ describe("playground", () => {
   it("in a side-by-side comparison, the robot details describe the focused panel", async () => {
     const { page, errors } = await open("seed=2&exchange=all");
     await pauseAtStart(page);
-    for (let round = 0; round < 3; round++) await page.keyboard.press("PageDown");
+    for (let round = 0; round < 3; round++) await page.press("#axis", "PageDown");
     const descriptions: (string | null)[] = [];
     for (const ring of [1, 3]) {
       await page.evaluate(`document.querySelector("#rings > :nth-child(${ring}) canvas").focus()`);
@@ -552,11 +654,24 @@ describe("playground editor", () => {
     expect(errors).toEqual([]);
   });
 
-  it("choosing a protocol keeps the editor open, and replaces the other settings with its example", async () => {
-    const { page } = await open("protocol=gossipsub&isEditing=true&publishEveryMs=200&loss=10");
-    await page.selectOption("#protocol", "flood");
-    await expectText(page, "#command", /flood.ts.*--topology grid/);
-    expect(await page.textContent("#command")).not.toMatch(/--publish-every|--loss/);
+  it.each(["my-protocol", "gossipsub&isEditing=true"])(
+    "choosing a protocol after %s closes the editor, and opens its example",
+    async (protocol) => {
+      const { page } = await open(`protocol=${protocol}&loss=10`);
+      await page.selectOption("#protocol", "flood");
+      await expectText(page, "#setup", /flood.*grid/);
+      expect(await page.isVisible("#editor")).toBe(false);
+      expect(await page.textContent("#step-title")).toBe("Flooding");
+      expect(await page.textContent("#command")).not.toMatch(/flood\.ts|--publish-every|--loss/);
+    },
+  );
+
+  it("the template and the error say what a protocol without an observer needs", async () => {
+    const { page } = await open("protocol=my-protocol");
+    const template = SOURCES["my-protocol"]!;
+    expect(template).toContain("promisesConvergence");
+    await runDraft(page, template.replace(/ {2}observe: [^]*\n {2}\},\n/, ""));
+    await expectText(page, "#problem", /needs an observe function.* true if .* false if/);
   });
 
   it("gives a wrapper of gossipsub a stream, for as long as it is the draft", async () => {
@@ -654,6 +769,7 @@ describe("playground editor", () => {
     await runDraft(page, "// mine");
     await expectText(page, "#draft-status", "cannot save");
     await page.selectOption("#protocol", "flood");
+    await page.click("#edit");
     await expectText(page, ".cm-content", "Flooding");
     await page.click("#step-next");
     expect(await page.isVisible("#code")).toBe(false);
