@@ -82,7 +82,7 @@ test("names a lost update, and the read that shows the order of its appends", ()
   const history = concurrent("r x [], append x 2", "append x 1", "r x [1,2]");
   const [anomaly] = checkHistory(history, { model: "list-append" }).anomalies;
   expect(anomaly).toMatchObject({ commonName: "lost update", events: [3, 4, 5] });
-  expect(anomaly!.what).toContain("The order of the appends was read by T2.");
+  expect(anomaly!.what).toContain("after it, because T2 read 1 before 2");
 });
 
 test("draws a cycle", () => {

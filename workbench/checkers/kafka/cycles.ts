@@ -5,7 +5,7 @@
  * @module
  */
 import type { CheckMode } from "../history.ts";
-import type { LogFindings } from "./findings.ts";
+import type { LogFinding, LogFindings } from "./findings.ts";
 import type { Writers } from "./delivery.ts";
 import { isTransaction } from "./operations.ts";
 import type { LogOperation } from "./operations.ts";
@@ -43,11 +43,14 @@ export function checkCycles(
             }));
         readers.getOrInsert(writer, []).push(reader);
       }
-  if (mode === "strict") checkIndirectReads(readers, findings);
+  if (mode === "strict") checkIndirectReads(readers, writers, findings);
   const cycle = findCycle(new Map([...readers].filter(([writer]) => isMixed(writer))));
   if (cycle !== undefined)
     for (const name of ["G1c", "PL-2-cycle-exists"])
-      findings.add(name, () => ({ operations: cycle.map(({ at }) => at) }));
+      findings.add(name, () => ({
+        operations: cycle.map(({ at }) => at),
+        flow: flowAlong([...cycle, cycle[0]!], writers),
+      }));
   if (!hasDependency && operations.length > 0)
     findings.add("empty-transaction-graph", () => ({ operations: [] }));
 }
@@ -55,21 +58,39 @@ export function checkCycles(
 /** Finds polls that completed before a send on which they depend through other transactions. */
 function checkIndirectReads(
   readers: ReadonlyMap<LogOperation, readonly LogOperation[]>,
+  writers: Writers,
   findings: LogFindings,
 ): void {
   // Starting from the latest send, each operation is first reached from its latest dependency.
-  const reached = new Set<LogOperation>();
+  const reachedFrom = new Map<LogOperation, LogOperation>();
   for (const origin of [...readers.keys()].toSorted((a, b) => b.invokedAt - a.invokedAt)) {
     const queue = [origin];
     for (const writer of queue)
       for (const reader of readers.get(writer) ?? []) {
-        if (reached.has(reader)) continue;
-        reached.add(reader);
+        if (reachedFrom.has(reader)) continue;
+        reachedFrom.set(reader, writer);
         queue.push(reader);
-        if (writer !== origin && reader.completedAt < origin.invokedAt)
-          findings.add("G1c-realtime", () => ({ operations: [origin.at, writer.at, reader.at] }));
+        if (writer === origin || reader.completedAt > origin.invokedAt) continue;
+        findings.add("G1c-realtime", () => {
+          const path = [reader];
+          while (path[0] !== origin) path.unshift(reachedFrom.get(path[0]!)!);
+          return { operations: path.map(({ at }) => at), flow: flowAlong(path, writers) };
+        });
       }
   }
+}
+
+/** Returns, for each operation after the first, a message that it polled from the one before it. */
+function flowAlong(
+  path: readonly LogOperation[],
+  writers: Writers,
+): NonNullable<LogFinding["flow"]> {
+  return path.slice(1).map(({ polled }, at) => {
+    const { key, value } = [...polled]
+      .flatMap(([name, messages]) => messages.map((message) => ({ key: name, ...message })))
+      .find((message) => writers.get(message.key)?.get(message.identity) === path[at])!;
+    return { key, value };
+  });
 }
 
 function isMixed({ sent, polled }: LogOperation): boolean {

@@ -110,7 +110,13 @@ function checkLostWrites(
           const reader = operations.find(
             ({ type, polled }) =>
               type === "ok" &&
-              polled.get(key)?.some((message) => contains(furthest.values, message)),
+              polled
+                .get(key)
+                ?.some(
+                  (message) =>
+                    (message.offset ?? Infinity) >= furthest.offset &&
+                    contains(furthest.values, message),
+                ),
           );
           return {
             key,

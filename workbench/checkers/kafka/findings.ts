@@ -28,6 +28,17 @@ export interface LogFinding {
   readonly offsets?: readonly JsonNumber[];
   /** The messages that the client skipped, if this is an anomaly such as `poll-skip`. */
   readonly skipped?: readonly Json[];
+  /** The facts about the log on which the anomaly rests. Only its explanation uses them. */
+  readonly sightings?: readonly Sighting[];
+  /** For a flow of information: the message that each of `operations` passed to the next one. */
+  readonly flow?: readonly { readonly key: string; readonly value: Json }[];
+}
+
+/** A message at an offset, and the history index of the first send or poll that showed it there. */
+export interface Sighting {
+  readonly value: Json;
+  readonly offset: JsonNumber;
+  readonly at: number;
 }
 
 export interface LogAnomaly {

@@ -7,7 +7,7 @@
  */
 import type { JsonNumber } from "../../../lib/json.ts";
 import type { CheckMode, Json } from "../history.ts";
-import type { LogFindings } from "./findings.ts";
+import type { LogFindings, Sighting } from "./findings.ts";
 import { LOG_FINDINGS_SHOWN_MAX } from "./findings.ts";
 import type { LogOperation, KafkaRecord } from "./operations.ts";
 
@@ -19,7 +19,11 @@ type Identity = number | string;
  */
 export interface KafkaLogEntry {
   readonly offset: JsonNumber;
-  readonly values: readonly { readonly identity: Identity; readonly value: Json }[];
+  readonly values: readonly LoggedMessage[];
+}
+
+interface LoggedMessage extends Sighting {
+  readonly identity: Identity;
 }
 
 /** The log of one key. Indexes start at 0 and, unlike offsets, have no gaps. */
@@ -69,32 +73,31 @@ export function logsOf(
   read: MessageSets,
   mode: CheckMode,
 ): Map<string, Log> {
-  const observed = new Map<string, Map<JsonNumber, Map<Identity, Json>>>();
-  const record = (key: string, { offset, identity, value }: KafkaRecord) => {
+  const observed = new Map<string, Map<JsonNumber, Map<Identity, LoggedMessage>>>();
+  const record = (key: string, { offset, identity, value }: KafkaRecord, at: number) => {
     // Jepsen ignores negative offsets.
     if (offset === undefined || (mode === "compat" && offset < 0)) return;
-    const offsets = observed.get(key) ?? new Map<JsonNumber, Map<Identity, Json>>();
-    const values = offsets.get(offset) ?? new Map<Identity, Json>();
-    observed.set(key, offsets.set(offset, values.set(identity, value)));
+    const values = observed
+      .getOrInsertComputed(key, () => new Map())
+      .getOrInsertComputed(offset, () => new Map());
+    if (!values.has(identity)) values.set(identity, { identity, value, offset, at });
   };
   for (const operation of operations) {
     if (mustHaveCommitted(operation, read))
       for (const [key, messages] of operation.sent)
-        for (const message of messages) record(key, message);
+        for (const message of messages) record(key, message, operation.at);
     for (const [key, messages] of operation.polled)
-      for (const message of messages) record(key, message);
+      for (const message of messages) record(key, message, operation.at);
   }
   return new Map([...observed].map(([key, offsets]) => [key, logOf(offsets)]));
 }
 
-function logOf(observed: ReadonlyMap<JsonNumber, ReadonlyMap<Identity, Json>>): Log {
+function logOf(observed: ReadonlyMap<JsonNumber, ReadonlyMap<Identity, LoggedMessage>>): Log {
   const entries = [...observed]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([offset, values]) => ({
       offset,
-      values: [...values]
-        .map(([identity, value]) => ({ identity, value }))
-        .toSorted((a, b) => hashOrder(a.value) - hashOrder(b.value)),
+      values: [...values.values()].toSorted((a, b) => hashOrder(a.value) - hashOrder(b.value)),
     }));
   const indexes = new Map<Identity, number>();
   const first = new Map<Identity, number>();
@@ -123,6 +126,7 @@ export function checkLogs(
         values: values.slice(0, LOG_FINDINGS_SHOWN_MAX).map(({ value }) => value),
         offsets: [offset],
         operations: witnesses(operations, key, (message) => message.offset === offset),
+        sightings: values.slice(0, 2),
       }));
     }
     for (const [identity, index] of first) {
@@ -139,6 +143,9 @@ export function checkLogs(
           .slice(0, LOG_FINDINGS_SHOWN_MAX)
           .map(({ offset }) => offset),
         operations: witnesses(operations, key, (message) => message.identity === identity),
+        sightings: [index, last.get(identity)!].map((at) =>
+          entries[at]!.values.find((message) => message.identity === identity)!,
+        ),
       }));
     }
   }

@@ -7,8 +7,8 @@
  */
 import type { CheckMode, ProcessId } from "../history.ts";
 import { LOG_FINDINGS_SHOWN_MAX } from "./findings.ts";
-import type { LogFinding, LogFindings } from "./findings.ts";
-import type { Log } from "./log.ts";
+import type { LogFinding, LogFindings, Sighting } from "./findings.ts";
+import type { KafkaLogEntry, Log } from "./log.ts";
 import type { LogOperation, KafkaRecord } from "./operations.ts";
 
 interface Observation {
@@ -102,18 +102,28 @@ function compare(
   const from = log.indexOf(before.message.identity);
   const to = log.indexOf(next.message.identity);
   if (from === undefined || to === undefined) return;
-  const finding = (): LogFinding => ({
+  const finding = (...gap: Sighting[]): LogFinding => ({
     key,
     operations: before.at === next.at ? [next.at] : [before.at, next.at],
     values: [before.message!.value, next.message!.value],
     offsets: [log.entries[from]!.offset, log.entries[to]!.offset],
+    sightings: [
+      ...elsewhere(before.message!, log.entries[from]!),
+      ...gap,
+      ...elsewhere(next.message!, log.entries[to]!),
+    ],
   });
   if (to <= from) findings.add(nonmonotonic, finding);
   else if (to > from + 1 && skip !== undefined)
     findings.add(skip, () => ({
-      ...finding(),
+      ...finding(log.entries[from + 1]!.values[0]!),
       skipped: log.entries
         .slice(from + 1, Math.min(to, from + 1 + LOG_FINDINGS_SHOWN_MAX))
         .map(({ values }) => values[0]!.value),
     }));
+}
+
+/** Returns who put a message at an entry of the log, if its own record has another offset or none. */
+function elsewhere({ offset }: KafkaRecord, entry: KafkaLogEntry): readonly Sighting[] {
+  return offset === entry.offset ? [] : entry.values.slice(0, 1);
 }

@@ -6,7 +6,7 @@
  */
 import { stringifyJson } from "../../../lib/json.ts";
 import { errorNameOf, type Json, type Operation, type ProcessId } from "../history.ts";
-import { canonical, isList } from "../json_values.ts";
+import { canonical, isList, same } from "../json_values.ts";
 import { enablingActions } from "./feasibility.ts";
 import type { KeyViolation } from "./general_machine.ts";
 import { IMPOSSIBLE, type Machine } from "./machine.ts";
@@ -143,13 +143,18 @@ export function buildReport(
     fitsAfterLater: after === undefined ? null : reportAt(after),
     ...(orders[0] && { prefix: validPrefix(machine, operations, actions, orders[0], front) }),
   };
-  const mentioned = new Set([details.operation.invokedAt]);
-  const name: Namer = (operation) =>
-    mentioned.size < mentioned.add(operation.invokedAt).size
-      ? formatOperation(operation)
-      : shortName(operation);
+  const mentioned = new Map([[details.operation.invokedAt, shortName(details.operation)]]);
+  const name: Namer = (operation) => {
+    const short = shortName(operation);
+    const isKnown = mentioned.has(operation.invokedAt);
+    mentioned.set(operation.invokedAt, short);
+    const isUnique = [...mentioned.values()].filter((each) => each === short).length === 1;
+    return isKnown && isUnique ? short : formatOperation(operation);
+  };
   const { action } = actions[front]!;
   const isRegister = machine instanceof RegisterMachine;
+  const places = explain ? [] : orders.flatMap((order) => placesIn(order, machine, actions, front));
+  const tried = places.map(stateAfter);
   let isFirst = true;
   const reason =
     explain?.((operation) => {
@@ -158,14 +163,23 @@ export function buildReport(
       return isSubject ? "it" : name(reportOperation(operation));
     }) ??
     listStates(
-      orders.flatMap((order) => placesIn(order, machine, actions, front)).map(stateAfter),
+      tried,
       isExhaustive && !overlapsUpdate(machine, actions, front),
       isRegister ? "written by" : "after",
       name,
     );
   let explanation = `${formatOperation(details.operation)} cannot be linearized: ${reason}.`;
-  if (isRegister && explain === undefined)
-    explanation += explainOrigin(machine, action, details, name);
+  if (isRegister && explain === undefined) {
+    const needed = machine.requiredState(action);
+    const blocked = actions.findIndex(
+      (other, index) =>
+        index !== front &&
+        machine.resultingState(other.action) === needed &&
+        other.invokedAt < (details.fitsAfterLater === null ? Infinity : completedAt),
+    );
+    const origins = { ...details, tried, blocked: blocked === -1 ? null : reportAt(blocked) };
+    explanation += explainOrigin(machine, action, origins, name);
+  }
   const begun = failed.filter(({ invokedAt }) => invokedAt < completedAt);
   const attempt = isRegister && enablers.length === 0 && failedWriter(machine, action, begun);
   if (attempt) explanation += ` The value matches ${name(reportOperation(attempt))}.`;
@@ -347,19 +361,31 @@ function listStates(
   return `${lead} ${possibleStates.join(" or ")}`;
 }
 
+interface ValueOrigins extends Pick<Nonlinearizable, "fitsAfter" | "fitsAfterLater"> {
+  readonly tried: readonly PossibleState[];
+  /** An update that leaves the needed value. If `fitsAfter` is null, it cannot take effect. */
+  readonly blocked: ReportedOperation | null;
+}
+
 /** Says where the value that a register's failing operation needs could have come from. */
 function explainOrigin(
   machine: RegisterMachine,
   action: number,
-  { fitsAfter, fitsAfterLater }: Pick<Nonlinearizable, "fitsAfter" | "fitsAfterLater">,
+  { fitsAfter, fitsAfterLater, tried, blocked }: ValueOrigins,
   name: Namer,
 ): string {
   if (machine.requiredState(action) === ANY) return " The error is false in that state.";
-  const needed = formatValue(machine.stateAt(machine.requiredState(action)));
+  const value = machine.stateAt(machine.requiredState(action));
+  const needed = formatValue(value);
+  if (tried.some(({ state }) => same(state, value)))
+    return ` It fits the state ${needed}, but then the operations that overlap it do not.`;
   if (fitsAfter !== null)
     return ` The last operation that could produce ${needed} is ${name(fitsAfter)}.`;
   if (machine.step(0, action) !== IMPOSSIBLE) return ` ${needed} is only the initial state.`;
+  const attempt =
+    blocked &&
+    ` ${name(blocked)} would produce ${needed}, but needs a state that the other operations never reach.`;
   if (fitsAfterLater !== null)
-    return ` ${needed} comes from ${name(fitsAfterLater)}, which was invoked later.`;
-  return ` No operation in the history produces ${needed}.`;
+    return `${attempt ?? ""} ${needed} comes from ${name(fitsAfterLater)}, which was invoked later.`;
+  return attempt ?? ` No operation in the history produces ${needed}.`;
 }

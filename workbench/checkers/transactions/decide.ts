@@ -9,9 +9,9 @@ import type { Verdict } from "../history.ts";
 import { type Budget, shrink } from "../shrink.ts";
 import { STEP_LIMIT_ADVICE } from "../search_limits.ts";
 import { type CommittedHistory, committedHistory, restrict } from "./committed.ts";
-import { explainStep } from "./explain.ts";
+import { describeCycle, explainStep } from "./explain.ts";
 import type { AnomalyFindings, CycleStep } from "./findings.ts";
-import { forcedCycle } from "./forced_cycle.ts";
+import { type Dependency, forcedCycle, premisesOf } from "./forced_cycle.ts";
 import { formatValue } from "./format.ts";
 import { type IsolationLevel, LEVELS } from "./levels.ts";
 import type { ConsistencyModel } from "./models.ts";
@@ -66,10 +66,13 @@ function decideModel(
     if (verdict !== false) continue;
     const core = coreOf(group, level);
     const [anomaly, rule] = VIOLATIONS[level.reads];
+    const cycle =
+      level.reads === "serial" && !history.isList ? cycleIn(table, core, level) : undefined;
+    const claim = `${describe(table, core, level)}. These transactions have no order in which ${rule}, as ${model} requires.`;
     const draft = {
-      sentence: `${describe(table, core, level)}. These transactions have no order in which ${rule}, as ${model} requires.`,
+      sentence: cycle === undefined ? claim : `${claim} ${cycle.proof}`,
       transactions: core.transactions.map(({ id }) => id),
-      ...(level.reads === "serial" && !history.isList && cycleIn(table, core, level)),
+      ...(cycle && { steps: cycle.steps }),
     };
     findings.addViolation(anomaly, () => draft, model);
     return;
@@ -84,17 +87,25 @@ function decideModel(
   }
 }
 
-/** Returns the steps of a cycle among the transactions, if their dependencies force one. */
+/** Explains a cycle among the transactions, if their dependencies force one. */
 function cycleIn(
   table: Transactions,
   core: CommittedHistory,
   level: IsolationLevel,
-): { steps: CycleStep[] } | undefined {
+): { steps: CycleStep[]; proof: string } | undefined {
+  const cycle = forcedCycle(table, core, level);
+  if (cycle === undefined) return undefined;
   const idOf = (t: number): number => core.transactions[t]!.id;
-  const steps = forcedCycle(table, core, level)?.map(({ from, to, relation, reason }) =>
-    explainStep(table, idOf(from), idOf(to), relation, { wrote: "wrote", find: () => reason }),
-  );
-  return steps && { steps };
+  const explain = ({ from, to, relation, reason }: Dependency): CycleStep =>
+    explainStep(table, idOf(from), idOf(to), relation, { wrote: "wrote", find: () => reason });
+  const premises = [...premisesOf(cycle)]
+    .map(explain)
+    .map(({ from, to, sentence }) => `T${from} precedes T${to}: ${sentence}. `);
+  const steps = cycle.map(explain);
+  return {
+    steps,
+    proof: `Suppose that they had one. ${premises.join("")}Then ${describeCycle(steps)}`,
+  };
 }
 
 /** The anomaly that is reported at each level, and the rule that its transactions break. */

@@ -21,6 +21,10 @@ export interface Reason {
    */
   readonly value: Json;
   readonly next?: Json;
+  /** A clause that proves that `next` came later. The initial state needs none. */
+  readonly because?: string;
+  /** The transaction whose read of a list that clause cites, unless it is the edge's own read. */
+  readonly witness?: number;
 }
 
 /** Finds the evidence for a dependency edge between two transactions. */
@@ -50,12 +54,19 @@ export function explainCycle(
       explainer,
     ),
   );
-  const [first] = vertices;
+  const witnesses = [...new Set(steps.flatMap(({ witness }) => witness ?? []))].filter(
+    (t) => !vertices.includes(t),
+  );
   return {
-    sentence: `${steps.map(({ sentence }) => sentence).join("; ")}. So T${first} precedes itself, a contradiction.`,
+    sentence: describeCycle(steps),
     transactions: vertices,
     steps,
+    ...(witnesses.length > 0 && { witnesses }),
   };
+}
+
+export function describeCycle(steps: readonly CycleStep[]): string {
+  return `${steps.map(({ sentence }) => sentence).join("; ")}. So T${steps[0]!.from} precedes itself, a contradiction.`;
 }
 
 export function explainStep(
@@ -81,17 +92,10 @@ export function explainStep(
   const relation = RELATIONS.get(relationBit)!;
   const reason = find(from, to, relationBit);
   if (reason === undefined) return { from, to, relation, sentence: `T${to} depends on T${from}` };
-  const { key, value, next } = reason;
-  const sentence = describeDependency(from, to, relationBit, reason, wrote);
-  return {
-    from,
-    to,
-    relation,
-    key,
-    value,
-    ...(next === undefined ? {} : { next }),
-    sentence,
-  };
+  const { because, ...fields } = reason;
+  const claim = describeDependency(from, to, relationBit, reason, wrote);
+  const sentence = because === undefined ? claim : `${claim}, because ${because}`;
+  return { from, to, relation, ...fields, sentence };
 }
 
 const RELATIONS: ReadonlyMap<number, CycleStep["relation"]> = new Map([

@@ -55,6 +55,8 @@ export interface CycleStep {
   readonly value?: Json;
   /** The next value of the key, written by transaction `to`. */
   readonly next?: Json;
+  /** The transaction whose read of a list shows that `value` precedes `next`, if the edge needs one. */
+  readonly witness?: number;
   readonly sentence: string;
 }
 

@@ -7,6 +7,7 @@
  */
 import type { CommittedHistory } from "./committed.ts";
 import type { Reason } from "./explain.ts";
+import { formatValue } from "./format.ts";
 import { PROCESS, REALTIME, RW, WR, WW } from "./graph.ts";
 import type { IsolationLevel } from "./levels.ts";
 import type { Transactions } from "./transactions.ts";
@@ -20,6 +21,8 @@ export interface Dependency {
   readonly to: number;
   readonly relation: number;
   readonly reason?: Reason;
+  /** The path of earlier dependencies from which this one follows, if any. */
+  readonly premises?: readonly Dependency[];
 }
 
 /** Returns a shortest cycle, or `undefined` if the inference finds none. */
@@ -33,6 +36,9 @@ export function forcedCycle(
   const lastWrite = (t: number, key: number) =>
     versions.values[transactions[t]!.writes.get(key)!.at(-1)!]!;
   const ids = [...transactions.keys()];
+  const nameOf = (t: number): string => `T${transactions[t]!.id}`;
+  const describePath = (path: readonly Dependency[]): string =>
+    `${nameOf(path[0]!.from)} precedes ${path.map(({ to }) => nameOf(to)).join(", which precedes ")}`;
 
   /** Lists the dependencies that follow from the known ones, the most informative first. */
   const infer = (): Dependency[] => {
@@ -47,12 +53,24 @@ export function forcedCycle(
         for (const other of ids) {
           if (other === t || other === source || !transactions[other]!.writes.has(key)) continue;
           const written = lastWrite(other, key);
-          if (source === undefined || paths[source]!.has(other)) {
-            const reason = { key: name, value, next: written };
-            found.push({ from: t, to: other, relation: RW, reason });
+          const unseen = { key: name, value, next: written };
+          if (source === undefined) {
+            found.push({ from: t, to: other, relation: RW, reason: unseen });
+          } else if (paths[source]!.has(other)) {
+            const premises = paths[source]!.get(other)!;
+            const because = `${nameOf(source)} wrote ${formatValue(value)} and ${describePath(premises)}`;
+            found.push({
+              from: t,
+              to: other,
+              relation: RW,
+              reason: { ...unseen, because },
+              premises,
+            });
           } else if (paths[other]!.has(t)) {
-            const reason = { key: name, value: written, next: value };
-            found.push({ from: other, to: source, relation: WW, reason });
+            const premises = paths[other]!.get(t)!;
+            const because = `${nameOf(t)} read ${formatValue(value)} although ${describePath(premises)}`;
+            const reason = { key: name, value: written, next: value, because };
+            found.push({ from: other, to: source, relation: WW, reason, premises });
           }
         }
       }
@@ -78,6 +96,16 @@ export function forcedCycle(
     if (cycles.length > 0) return cycles.sort((a, b) => a.length - b.length)[0];
   }
   return undefined;
+}
+
+/** Lists the dependencies on which some others rest, each one after its own premises. */
+export function premisesOf(
+  dependencies: readonly Dependency[],
+  listed: Set<Dependency> = new Set(),
+): Set<Dependency> {
+  for (const premise of dependencies.flatMap(({ premises = [] }) => premises))
+    if (!listed.has(premise)) premisesOf([premise], listed).add(premise);
+  return listed;
 }
 
 /** Returns a shortest path of at least one edge from `start` to each transaction that has one. */

@@ -4,18 +4,19 @@
  *
  * @module
  */
-import { type HistoryEvent, operationsOf } from "../history.ts";
+import { type HistoryEvent, type Json, operationsOf } from "../history.ts";
 import { findDuplicateWrites } from "./dirty_reads.ts";
 import { decideModels } from "./decide.ts";
 import { withImpliedModels } from "./levels.ts";
 import { requireWellFormed } from "./well_formed.ts";
 import { explainCycle } from "./explain.ts";
-import type { Reason } from "./explain.ts";
+import type { FindReason } from "./explain.ts";
 import { AnomalyFindings } from "./findings.ts";
 import type { TransactionCheckOptions, TransactionsResult } from "./findings.ts";
+import { formatValue } from "./format.ts";
 import { Edges, PROCESS, REALTIME, RW, WR, WW } from "./graph.ts";
 import { Groups } from "./groups.ts";
-import { NULL_READ, INCOMPATIBLE_READ, listOrders } from "./list_orders.ts";
+import { NULL_READ, INCOMPATIBLE_READ, listOrders, same } from "./list_orders.ts";
 import type { ListOrders } from "./list_orders.ts";
 import { findDirtyUpdates, findListReads } from "./list_reads.ts";
 import { checkListInternal } from "./list_internal.ts";
@@ -67,18 +68,16 @@ export function checkListAppend(
     if (models.every((model) => proven.includes(model))) return { ...findings.result(), proven };
   }
   findListReads(transactions, orders, mode, findings);
-  const witnesses = new ListWitnesses(transactions);
+  const witnesses = new ListWitnesses(transactions, orders);
   findDirtyUpdates(transactions, orders, witnesses, findings);
   checkListInternal(transactions, mode, findings);
   const { stateOf, states } = readStates(transactions, orders, isStrict);
   findLostUpdates(transactions, stateOf, states, findings);
   findCycles(transactions, edges, PRECEDENCE, mode, findings, (cycle) =>
-    witnesses.addToCycle(
-      explainCycle(transactions, cycle, {
-        wrote: "appended",
-        find: createReasonFinder(transactions, lookup),
-      }),
-    ),
+    explainCycle(transactions, cycle, {
+      wrote: "appended",
+      find: createReasonFinder(transactions, lookup, witnesses, cycle.vertices),
+    }),
   );
   if (isStrict) decideModels(transactions, true, models, findings, stepsMax);
   return findings.result();
@@ -155,24 +154,33 @@ function addEdges(transactions: Transactions, lookup: StateLookup, edges: Edges)
 function createReasonFinder(
   transactions: Transactions,
   lookup: StateLookup,
-): (from: number, to: number, relation: number) => Reason | undefined {
-  const { start, writes, key, keys, version, versions } = transactions;
-  const valueOf = (state: number): Reason["value"] =>
-    state < lookup.initial ? versions.values[state]! : null;
-  const hasRead = (from: number, state: number): boolean => {
-    for (let m = start[from]!; m < start[from + 1]!; m++) {
-      if (writes[m] === 0 && lookup.seen(m) === state) return true;
+  witnesses: ListWitnesses,
+  members: readonly number[],
+): FindReason {
+  const { start, writes, key, keys, version, versions, lists } = transactions;
+  const readOf = (t: number, state: number): readonly Json[] | undefined => {
+    for (let m = start[t]!; m < start[t + 1]!; m++) {
+      if (writes[m] === 0 && lookup.seen(m) === state) return lists[m] ?? [];
     }
-    return false;
+    return undefined;
   };
   return (from, to, relation) => {
     for (let m = start[to]!; m < start[to + 1]!; m++) {
       const appends = writes[m] === 1;
       if (appends === (relation === WR)) continue;
       const state = appends ? lookup.before(m) : lookup.seen(m);
-      if (relation === RW ? !hasRead(from, state) : lookup.writerOf(state) !== from) continue;
-      const reason = { key: keys[key[m]!]!, value: valueOf(state) };
-      return appends ? { ...reason, next: versions.values[version[m]!]! } : reason;
+      const read = relation === RW ? readOf(from, state) : undefined;
+      if (relation === RW ? read === undefined : lookup.writerOf(state) !== from) continue;
+      const isInitial = state >= lookup.initial;
+      const value = isInitial ? null : versions.values[state]!;
+      if (!appends) return { key: keys[key[m]!]!, value };
+      const next = versions.values[version[m]!]!;
+      const reason = { key: keys[key[m]!]!, value, next };
+      if (read?.length === 0) return reason;
+      if (isInitial) return { ...reason, because: "a list that ends with null counts as empty" };
+      if (read?.every((element) => !same(element, next)))
+        return { ...reason, because: `that read lacks ${formatValue(next)}` };
+      return { ...reason, ...witnesses.prove(key[m]!, value, next, members) };
     }
     return undefined;
   };

@@ -160,20 +160,19 @@ export function findDirtyUpdates(
       }
       if (failed !== NO_INDEX) {
         const values = since.map((id) => versions.values[id]!);
-        const from = failed;
-        findings.add("dirty-update", () =>
-          witnesses.addTo(
-            {
-              sentence:
-                `Key ${formatValue(keys[at]!)} contained ${formatValue(values)} in this order: T${from} appended the first element ` +
-                `and failed, but T${writtenBy} appended the last and committed.`,
-              transactions: [from, writtenBy],
-              key: keys[at]!,
-              values,
-            },
-            [[keys[at]!, values[0]!, values.at(-1)!]],
-          ),
-        );
+        const members = [failed, writtenBy];
+        findings.add("dirty-update", () => {
+          const { witness } = witnesses.prove(at, values[0]!, values.at(-1)!, members);
+          return {
+            sentence:
+              `Key ${formatValue(keys[at]!)} contained ${formatValue(values)} in this order when T${witness} read it: ` +
+              `T${members[0]} appended the first element and failed, but T${writtenBy} appended the last and committed.`,
+            transactions: members,
+            key: keys[at]!,
+            values,
+            ...(!members.includes(witness) && { witnesses: [witness] }),
+          };
+        });
       }
       failed = NO_INDEX;
       since = [version];

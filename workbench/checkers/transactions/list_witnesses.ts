@@ -5,71 +5,66 @@
  * @module
  */
 import type { Json } from "../history.ts";
-import type { AnomalyDraft } from "./findings.ts";
-import { identity, type Transactions } from "./transactions.ts";
+import { formatValue } from "./format.ts";
+import { type ListOrders, same } from "./list_orders.ts";
+import type { Transactions } from "./transactions.ts";
 
-interface ListRead {
+/** A read that shows one element of a list to precede another. */
+export interface OrderProof {
+  readonly witness: number;
+  /** A clause that says what the witness read. */
+  readonly because: string;
+}
+
+interface PrefixRead {
   readonly reader: number;
-  readonly list: readonly Json[];
+  readonly length: number;
 }
 
 export class ListWitnesses {
   readonly #transactions: Transactions;
-  /** The reads of each key, shortest first. Only a history with an anomaly needs them. */
-  #reads: Map<Json, ListRead[]> | undefined;
+  readonly #orders: ListOrders;
+  /** The reads that agree with each key's longest read. Only a history with an anomaly needs them. */
+  #reads: PrefixRead[][] | undefined;
 
-  constructor(transactions: Transactions) {
+  constructor(transactions: Transactions, orders: ListOrders) {
     this.#transactions = transactions;
+    this.#orders = orders;
   }
 
-  /** Adds the readers that a cycle's write-write edges rely on. */
-  addToCycle(draft: AnomalyDraft): AnomalyDraft {
-    const pairs = (draft.steps ?? []).flatMap(({ relation, key, value = null, next = null }) =>
-      relation === "ww" && key !== undefined ? [[key, value, next] as const] : [],
-    );
-    return this.addTo(draft, pairs);
+  /**
+   * Cites the shortest read that shows the order of two elements.
+   *
+   * @param earlier An element of the key's longest read.
+   * @param later An element that follows it there, or is missing there.
+   * @param preferred The transactions that the explanation names anyway.
+   */
+  prove(key: number, earlier: Json, later: Json, preferred: readonly number[]): OrderProof {
+    const longest = this.#orders.longest[key]!;
+    const laterAt = longest.findIndex((element) => same(element, later));
+    const lengthMin = laterAt === -1 ? longest.length : laterAt + 1;
+    const reads = this.#readsOf(key).filter(({ length }) => length >= lengthMin);
+    const { reader } =
+      reads.find((read) => preferred.includes(read.reader)) ??
+      reads.reduce((shortest, read) => (read.length < shortest.length ? read : shortest));
+    const order =
+      laterAt === -1
+        ? `without ${formatValue(later)}, and a list grows only at its end`
+        : `before ${formatValue(later)}`;
+    return { witness: reader, because: `T${reader} read ${formatValue(earlier)} ${order}` };
   }
 
-  /** Adds a reader for each pair of appends, unless one of the draft's transactions shows it. */
-  addTo(
-    draft: AnomalyDraft,
-    pairs: readonly (readonly [key: Json, earlier: Json, later: Json])[],
-  ): AnomalyDraft {
-    const witnesses: number[] = [];
-    const isNamed = (t: number) => draft.transactions.includes(t) || witnesses.includes(t);
-    for (const [key, earlier, later] of pairs) {
-      const reads = this.#readsOf(key).filter(({ list }) => {
-        const [from, to] = [earlier, later].map((value) => indexOf(list, value));
-        return from !== -1 && (to === -1 || to! > from!);
-      });
-      // Prefer a read of both. A read of only the first shows that the second had not happened yet.
-      const complete = reads.filter(({ list }) => indexOf(list, later) !== -1);
-      const readers = (complete.length > 0 ? complete : reads).map(({ reader }) => reader);
-      if (readers.length > 0 && !readers.some(isNamed)) witnesses.push(readers[0]!);
-    }
-    if (witnesses.length === 0) return draft;
-    const names = witnesses.map((t) => `T${t}`).join(", ");
-    const sentence = `${draft.sentence} The order of the appends was read by ${names}.`;
-    return { ...draft, sentence, witnesses };
-  }
-
-  #readsOf(name: Json): readonly ListRead[] {
+  #readsOf(name: number): readonly PrefixRead[] {
     if (this.#reads === undefined) {
-      const { count, start, lists, key, keys } = this.#transactions;
-      this.#reads = new Map();
+      const { count, start, key, keys } = this.#transactions;
+      this.#reads = keys.map(() => []);
       for (let reader = 0; reader < count; reader++) {
         for (let m = start[reader]!; m < start[reader + 1]!; m++) {
-          const list = lists[m];
-          if (list) this.#reads.getOrInsert(identity(keys[key[m]!]!), []).push({ reader, list });
+          const length = this.#orders.prefix[m]!;
+          if (length > 0) this.#reads[key[m]!]!.push({ reader, length });
         }
       }
-      for (const reads of this.#reads.values()) reads.sort((a, b) => a.list.length - b.list.length);
     }
-    return this.#reads.get(identity(name)) ?? [];
+    return this.#reads[name]!;
   }
-}
-
-function indexOf(list: readonly Json[], element: Json): number {
-  const wanted = identity(element);
-  return list.findIndex((each) => identity(each) === wanted);
 }

@@ -88,11 +88,29 @@ export function versionOrder(transactions: Transactions, findings: AnomalyFindin
     const values = cycle.map((version) => versions.values[version]!);
     const writers = cycle.map((version) => writer[version]!).filter((by) => by !== NO_INDEX);
     findings.add("cyclic-versions", () => ({
-      sentence: `The values ${formatValues(values)} of key ${formatValue(keys[at]!)} form a cycle: each was read before the next was written.`,
+      sentence: `The values ${formatValues(values)} of key ${formatValue(keys[at]!)} form a cycle: ${describeVersionCycle(transactions, cycle[0]!)}.`,
       transactions: [...new Set(writers)],
       key: keys[at]!,
       values,
     }));
   }
   return { before: [], after: [] };
+}
+
+/** Follows a cycle backward. Each version has one predecessor: the one that its writer read. */
+function describeVersionCycle(transactions: Transactions, last: number): string {
+  const { versions, writer } = transactions;
+  const clauses: string[] = [];
+  let version = last;
+  do {
+    const t = writer[version]!;
+    const { read } = externalAccesses(transactions, t).find(
+      ({ key }) => key === versions.keyOf[last],
+    )!;
+    clauses.push(
+      `T${t} read ${formatValue(versions.values[read]!)} before it wrote ${formatValue(versions.values[version]!)}`,
+    );
+    version = read;
+  } while (version !== last);
+  return clauses.reverse().join("; ");
 }

@@ -16,10 +16,11 @@ import { decideModels } from "./decide.ts";
 import { withImpliedModels } from "./levels.ts";
 import { requireWellFormed } from "./well_formed.ts";
 import { explainCycle } from "./explain.ts";
-import type { Reason } from "./explain.ts";
+import type { FindReason } from "./explain.ts";
 import { findCycles } from "./find_cycles.ts";
 import { AnomalyFindings } from "./findings.ts";
 import type { TransactionCheckOptions, TransactionsResult } from "./findings.ts";
+import { formatValue } from "./format.ts";
 import { Edges, PROCESS, REALTIME, RW, WR, WW } from "./graph.ts";
 import { Groups } from "./groups.ts";
 import { findLostUpdates } from "./lost_update.ts";
@@ -64,11 +65,11 @@ export function checkRwRegister(
   const order = versionOrder(transactions, findings);
   const edges = new Edges(transactions.count);
   const index = indexAccesses(transactions);
-  const precedes = addEdges(transactions, index, order, edges);
+  addEdges(transactions, index, order, edges);
   findCycles(transactions, edges, PRECEDENCE, mode, findings, (cycle) =>
     explainCycle(transactions, cycle, {
       wrote: "wrote",
-      find: createReasonFinder(transactions, precedes),
+      find: createReasonFinder(transactions, order),
     }),
   );
   if (isStrict) decideModels(transactions, false, models, findings, stepsMax);
@@ -131,16 +132,13 @@ function indexAccesses(transactions: Transactions): AccessIndex {
   return { readers, writers, initialReaders, keyWriters };
 }
 
-/**
- * Adds the write-write, write-read and read-write edges. Returns a function that tests whether one
- * version directly precedes another.
- */
+/** Adds the write-write, write-read and read-write edges. */
 function addEdges(
   { versions }: Transactions,
   { readers, writers, initialReaders, keyWriters }: AccessIndex,
   order: VersionOrder,
   edges: Edges,
-): (before: number, after: number) => boolean {
+): void {
   writers.join(readers, (before, after) => {
     edges.addAll(before, after, WR);
     // A transaction that reads a value before writing that same value depends on itself.
@@ -155,14 +153,9 @@ function addEdges(
     );
   follow(writers, WW);
   follow(readers, RW);
-  return (before, after) =>
-    versions.values[before] === null || successors.of(before).includes(after);
 }
 
-function createReasonFinder(
-  transactions: Transactions,
-  precedes: (before: number, after: number) => boolean,
-): (from: number, to: number, relation: number) => Reason | undefined {
+function createReasonFinder(transactions: Transactions, order: VersionOrder): FindReason {
   const { keys, versions } = transactions;
   return (from, to, relation) => {
     const targetAccesses = externalAccesses(transactions, to);
@@ -171,9 +164,15 @@ function createReasonFinder(
       const source = relation === RW ? read : written;
       const target = relation === WR ? other?.read : other?.written;
       if (source === NO_INDEX || target === undefined || target === NO_INDEX) continue;
-      if (relation === WR ? source !== target : !precedes(source, target)) continue;
-      const reason = { key: keys[key]!, value: versions.values[source]! };
-      return relation === WR ? reason : { ...reason, next: versions.values[target]! };
+      const value = versions.values[source]!;
+      const next = versions.values[target]!;
+      if (relation === WR && source === target) return { key: keys[key]!, value };
+      if (relation === WR || next === null) continue;
+      const reason = { key: keys[key]!, value, next };
+      if (relation === RW && value === null) return reason;
+      // The order of values is empty if it had a cycle, and then no edge rests on it.
+      if (value !== null && other!.read === source && order.before.length > 0)
+        return { ...reason, because: `T${to} read ${formatValue(value)} before that write` };
     }
     return undefined;
   };

@@ -59,11 +59,14 @@ export function drawCycle(
 }
 
 /** Returns words that form a sentence with the transactions at both ends of the arrow. */
-function arrowLabel({ relation, key, value = null, next = null }: CycleStep): string {
+function arrowLabel({ relation, key, value = null, next = null, witness }: CycleStep): string {
   if (relation === "realtime") return "real time: completed before the start of";
   if (relation === "process") return "session: ran on the same client before";
   if (key === undefined) return relation;
   const [name, first, second] = [key, value, next].map((v) => formatValue(v, VALUE_LENGTH_MAX));
+  // Such an edge needs a witness only if the reader saw both elements, in the opposite order.
+  if (relation === "rw" && witness !== undefined)
+    return `rw: read key ${name} up to ${first}, followed by ${second} from`;
   if (relation === "rw") return `rw: did not see ${second} in key ${name}, written by`;
   if (relation === "wr") return `wr: wrote ${first} to key ${name}, read by`;
   return `ww: wrote ${first} to key ${name}, followed by ${second} from`;

@@ -114,7 +114,7 @@ function problemOf(
   const descriptions: Readonly<Record<CounterErrorKind, string>> = {
     "final-read": `the final ${result}, ${formatExpected(value, acceptable, nearest, near)}`,
     "impossible-read": `the ${result}, which is not a possible sum of the additions invoked so far${near}`,
-    diverged: `the final ${result}, but another process read ${nearest.join()}`,
+    diverged: `the final ${result}, but the one by ${formatProcessAt(history, other ?? operation)} returned ${nearest.join()}`,
   };
   const reads = other === undefined ? [operation] : [operation, other];
   const events = reads.flatMap((at) => eventsOf(history, at));

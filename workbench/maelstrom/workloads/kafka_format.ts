@@ -18,8 +18,21 @@ export function formatFinding(
   finding: LogFinding,
   history: readonly HistoryEvent[],
 ): string {
-  const { key, operations, values = [], offsets = [], skipped = [] } = finding;
+  const { key, sightings = [] } = finding;
   const prefix = key === undefined ? "" : `key ${quote(key)}: `;
+  const facts = sightings.map(
+    ({ value, offset, at }) =>
+      `${formatProcessAt(history, at)} saw ${quote(value)} at offset ${offset}`,
+  );
+  return prefix + [formatClaim(anomaly, finding, history), ...facts].join("; ");
+}
+
+function formatClaim(
+  anomaly: string,
+  finding: LogFinding,
+  history: readonly HistoryEvent[],
+): string {
+  const { operations, values = [], offsets = [], skipped = [], sightings = [], flow } = finding;
   const actor = (at: number): string => {
     const position = operations.at(at);
     return position === undefined ? "an unknown process" : formatProcessAt(history, position);
@@ -49,15 +62,24 @@ export function formatFinding(
       `the last final poll, from offset ${first}, was empty (${actor(1)}), although ${message} had been acknowledged (${actor(0)})`,
   };
   const formatter = formatters[anomaly];
-  if (formatter !== undefined) return prefix + formatter();
-  const step = `${quote(values[0])} at offset ${first} to ${quote(values[1])} at ${second}`;
+  if (formatter !== undefined) return formatter();
+  const step = sightings.some(({ offset }) => offsets.includes(offset))
+    ? `${quote(values[0])} to ${quote(values[1])} (which the log has at offsets ${first} and ${second})`
+    : `${quote(values[0])} at offset ${first} to ${quote(values[1])} at ${second}`;
   if (anomaly.endsWith("skip"))
-    return `${prefix}${scopeOf(anomaly)} went from message ${step} and skipped ${formatValues(skipped)} (${actor(-1)})`;
+    return `${scopeOf(anomaly)} went from message ${step} and skipped ${formatValues(skipped)} (${actor(-1)})`;
   if (anomaly.includes("nonmonotonic"))
-    return `${prefix}${scopeOf(anomaly)} went from message ${step}, so the offset did not increase (${actor(-1)})`;
+    return `${scopeOf(anomaly)} went from message ${step}, so the offset did not increase (${actor(-1)})`;
   if (anomaly === "empty-transaction-graph") return "no dependencies were found between operations";
-  const cycle = operations.map((at) => formatProcessAt(history, at)).slice(0, MESSAGES_MAX);
-  return `${prefix}cyclic information flow: ${cycle.join(", then ")}`;
+  if (flow === undefined)
+    return `cyclic information flow: ${message} was polled (${actor(0)}) before its send began (${actor(1)})`;
+  const edges = flow.map(
+    ({ key, value }, at) =>
+      `${actor(at)} sent ${quote(value)} to key ${quote(key)}, which ${actor((at + 1) % operations.length)} polled`,
+  );
+  if (flow.length < operations.length)
+    edges.push(`${actor(-1)} completed before ${actor(0)} began`);
+  return `cyclic information flow: ${edges.join("; ")}`;
 }
 
 function scopeOf(anomaly: string): string {

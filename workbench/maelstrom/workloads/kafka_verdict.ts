@@ -119,7 +119,9 @@ function problemOf(
   finding: LogFinding,
   history: readonly HistoryEvent[],
 ): Anomaly {
-  const events = [...new Set(finding.operations)].toSorted((a, b) => a - b);
+  const { operations, sightings = [] } = finding;
+  const cited = new Set([...operations, ...sightings.map(({ at }) => at)]);
+  const events = [...cited].toSorted((a, b) => a - b);
   return { anomaly, what: formatFinding(anomaly, finding, history), events };
 }
 
@@ -139,7 +141,7 @@ function anomalyToJson(
       messages: Object.fromEntries(ofKeys),
     };
   }
-  const errs = findings.map(({ operations, ...finding }) => ({
+  const errs = findings.map(({ operations, sightings: _sightings, flow: _flow, ...finding }) => ({
     ...(finding as { readonly [field: string]: Json }),
     ops: operations.map((at) => eventOf(history, at)),
   }));

@@ -118,7 +118,7 @@ test("reports 'inconsistent-offsets' when two messages have the same offset", ()
   const history = [sent("a", 0), sent("b", 0, 1), polled(letters("a"))].flat();
   const { errorTypes, anomalies } = kafka(history, "compat");
   expect(errorTypes).toContain("inconsistent-offsets");
-  expect(anomalies["inconsistent-offsets"]?.shown).toEqual([
+  expect(anomalies["inconsistent-offsets"]?.shown).toMatchObject([
     { key: "k", values: ["a", "b"], offsets: [0], operations: [1, 3, 5] },
   ]);
   // Each key has its own log.
@@ -136,7 +136,7 @@ test("reports 'inconsistent-offsets' when two messages have the same offset", ()
 test("reports a duplicate when one message appears at two offsets", () => {
   const { anomalies, badErrorTypes } = kafka([...sent("a", 0), ...polled([[3, "a"]])], "compat");
   expect(badErrorTypes).toEqual(["duplicate"]);
-  expect(anomalies["duplicate"]?.shown).toEqual([
+  expect(anomalies["duplicate"]?.shown).toMatchObject([
     { key: "k", values: ["a"], offsets: [0, 3], operations: [1, 3] },
   ]);
 });
@@ -145,7 +145,7 @@ test("reports skipped and out-of-order messages within a poll", () => {
   const all = [allSent("abcd"), polled(letters("abcd"), 8)];
   const { anomalies } = kafka([...all, polled(letters("ad"))].flat(), "compat");
   expect(Object.keys(anomalies)).toEqual(["int-poll-skip"]);
-  expect(anomalies["int-poll-skip"]?.shown).toEqual([
+  expect(anomalies["int-poll-skip"]?.shown).toMatchObject([
     { key: "k", operations: [11], values: ["a", "d"], offsets: [0, 3], skipped: ["b", "c"] },
   ]);
   expect(errors("compat", ...all, polled(letters("ba")))).toEqual(["int-nonmonotonic-poll"]);
@@ -156,7 +156,7 @@ test("reports a poll that skips ahead or rewinds, unless the key was unassigned 
   const all = [allSent("abcd"), polled(letters("abcd"), 8)];
   const skip = [...all, polled(letters("a")), polled(letters("c"))];
   expect(errors("compat", ...skip)).toEqual(["poll-skip"]);
-  expect(kafka(skip.flat(), "compat").anomalies["poll-skip"]?.shown).toEqual([
+  expect(kafka(skip.flat(), "compat").anomalies["poll-skip"]?.shown).toMatchObject([
     { key: "k", operations: [11, 13], values: ["a", "c"], offsets: [0, 2], skipped: ["b"] },
   ]);
   const back = (between: HistoryEvent[]) =>

@@ -208,7 +208,7 @@ test("strict mode reports counter anomalies that compat mode ignores", () => {
   expect(strict(gCounter, open).problems).toMatchObject([
     {
       anomaly: "diverged",
-      what: "the final read by process 2 at event 5 returned 0, but another process read 1",
+      what: "the final read by process 2 at event 5 returned 0, but the one by process 1 at event 3 returned 1",
     },
   ]);
   const unanswered = [...done(0, "add", 1), ...done(0, "read", null, null, "info", final)];
