@@ -56,8 +56,10 @@ class Timelines {
     const describe = (tag: "th" | "li", className: string): HTMLElement[] =>
       participants.map(({ label, state }) => {
         const isTroubled = state !== "online" && state !== "away";
-        const content = element("span", label, isTroubled ? "failed" : "");
-        content.append(element("small", state));
+        const content = element("span", "", isTroubled ? "failed" : "");
+        content.append(element("bdi", label), element("small", state));
+        // A narrow column has no room for a long name.
+        content.title = label;
         const item = element(tag, "", className);
         item.append(content);
         return item;

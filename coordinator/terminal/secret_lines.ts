@@ -8,14 +8,18 @@ import { isUtf8 } from "node:buffer";
 import { formatThousands, pluralize } from "../../lib/format.ts";
 import { pieceName, REPORTED_WORDS_MAX } from "../../lib/knowledge.ts";
 import { Bitset } from "../../robots/secret/bitset.ts";
+import { CHUNK_BYTES_MAX } from "../../robots/secret/split.ts";
 import type { Glyphs } from "../../ui/terminal/glyphs.ts";
 import { lineWidth, span, type TerminalLine, type TextSpan } from "../../ui/terminal/line.ts";
 import { printable } from "../../ui/terminal/printable.ts";
-import { clipText, plainText, textWidth } from "../../ui/terminal/text.ts";
+import { clipText, graphemeStart, headOf, plainText, textWidth } from "../../ui/terminal/text.ts";
 import type { RunView } from "./run_view.ts";
 
-/** Longer words and chunks are cut to this many characters, which fit the screen of a phone. */
-const WORD_CHARACTERS_MAX = 24;
+/**
+ * Number of leading bytes of a text that its preview may cover. Redis, the live page and the report
+ * each hold a copy, which escapes can make up to seven times as large. The largest chunk fits.
+ */
+const PREVIEW_BYTES_MAX = CHUNK_BYTES_MAX;
 
 /** Number of bytes shown for each piece of a binary secret. */
 const BINARY_BYTES_MAX = 4;
@@ -42,24 +46,31 @@ export function isText(secret: Uint8Array): boolean {
 }
 
 /**
- * Converts the first words of a secret to short, printable strings that can be concatenated. A
- * secret that is not text is shown in hexadecimal.
+ * Converts the first words of a secret to printable strings that can be concatenated. A word of a
+ * text is either whole or left out. Of a piece of a binary file, the first bytes are shown in
+ * hexadecimal.
  */
 export function previewSecret(secret: Uint8Array, words: readonly Uint8Array[]): string[] {
-  const isBinary = !isText(secret);
-  const decoder = new TextDecoder();
-  return words.slice(0, REPORTED_WORDS_MAX).map((word) => {
-    if (isBinary) {
+  const reported = words.slice(0, REPORTED_WORDS_MAX);
+  if (!isText(secret)) {
+    return reported.map((word) => {
       const hex = Buffer.from(word.subarray(0, BINARY_BYTES_MAX)).toString("hex");
       return word.length > BINARY_BYTES_MAX ? `${hex}... ` : `${hex} `;
-    }
-    // A chunk can end inside a character, which is then shown with the next chunk.
-    const text = decoder.decode(word, { stream: true }).replaceAll(/\s+/g, " ");
-    const characters = Array.from(printable(text.slice(0, 4 * WORD_CHARACTERS_MAX)));
-    return characters.length > WORD_CHARACTERS_MAX
-      ? `${characters.slice(0, WORD_CHARACTERS_MAX - 4).join("")}... `
-      : characters.join("");
-  });
+    });
+  }
+  const decoder = new TextDecoder();
+  const ends: number[] = [];
+  let text = "";
+  let bytes = 0;
+  for (const word of reported) {
+    bytes += word.length;
+    if (bytes > PREVIEW_BYTES_MAX) break;
+    text += decoder.decode(word, { stream: true });
+    ends.push(text.length);
+  }
+  // A chunk can end inside a letter or an emoji, which is then shown with the next chunk.
+  const cuts = ends.map((end) => (text[end - 1] === " " ? end : graphemeStart(text, end)));
+  return cuts.map((cut, i) => printable(text.slice(cuts[i - 1], cut).replaceAll(/\s+/g, " ")));
 }
 
 /** Follows one running survivor, or the winner, and reveals its words a few at a time. */
@@ -130,21 +141,23 @@ export function secretLines(
   const mask = `${glyphs.cells.at(-1)!.repeat(2)} `;
   let width = Infinity;
   let index = 0;
-  for (; index < Math.min(wordCount, REPORTED_WORDS_MAX); index++) {
-    const word = clipText(plainText(preview?.[index] ?? mask), columns - 1, glyphs.ellipsis);
-    const letters = textWidth(word.trimEnd());
+  for (; index < (preview?.length ?? Math.min(wordCount, REPORTED_WORDS_MAX)); index++) {
+    const whole = preview?.[index] ?? mask;
+    // Measuring all of a large chunk would slow down every frame.
+    const word = clipText(headOf(whole.trimEnd(), columns + 1), columns - 1, glyphs.ellipsis);
+    const letters = textWidth(word);
     if (width + letters > columns) {
       if (lines.length >= linesMax - 1) break;
       lines.push([span(" ")]);
       width = 1;
     }
-    const gap = word.endsWith(" ") && width + letters < columns ? " " : "";
+    const gap = whole.endsWith(" ") && width + letters < columns ? " " : "";
     const style = revealed?.added.has(index) ? "cyan" : undefined;
     lines
       .at(-1)!
       .push(
         revealed?.indexes.has(index)
-          ? span(word.trimEnd() + gap, style)
+          ? span(word + gap, style)
           : span(glyphs.rest.repeat(letters) + gap, "gray"),
       );
     width += letters + gap.length;

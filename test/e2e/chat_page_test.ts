@@ -11,6 +11,7 @@ import { eventually } from "../support/eventually.ts";
 import { freePorts } from "../support/free_ports.ts";
 import { startHearsay } from "../support/hearsay.ts";
 import { requiresTerminal } from "../support/requirements.ts";
+import { leftToRight } from "../support/text_order.ts";
 
 /** Browser expression that returns the author and text of every table row. */
 const TRANSCRIPT = `[...document.querySelectorAll("#timelines tbody tr")].map((row) => [1, 2].map((i) => row.children[i].textContent))`;
@@ -59,6 +60,10 @@ describe("hearsay chat watch", requiresTerminal(), () => {
       for (const person of [alice, bob])
         expect(person.transcript.map((line) => line.replaceAll(/ +/g, " "))).toEqual(transcript);
       expect(errors).toEqual([]);
+      alice.type("אבג one two");
+      await page.waitForSelector("td:has-text('one two')");
+      const order = await leftToRight(page, "#timelines tbody", ["אבג", "one", "two"]);
+      expect(order).toEqual(["one", "two", "אבג"]);
 
       await page.setViewportSize({ width: 390, height: 300 });
       await eventually(() => page.evaluate<boolean>(`${SCROLL_TOP} > 0`));

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { plainText, textWidth } from "./text.ts";
+import { stripEscapes, textWidth } from "./text.ts";
 
 const ESC = "\u001b[";
 /**
@@ -83,5 +83,5 @@ function move(from: number, to: number): string {
 }
 
 function wrappedHeight(line: string, columns: number): number {
-  return Math.max(1, Math.ceil(textWidth(plainText(line)) / Math.max(1, columns)));
+  return Math.max(1, Math.ceil(textWidth(stripEscapes(line)) / Math.max(1, columns)));
 }

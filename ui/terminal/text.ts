@@ -45,16 +45,20 @@ export function textWidth(text: string): number {
 
 /** Returns the longest prefix of `text` that fits in the given width. */
 export function headOf(text: string, columns: number): string {
-  // Create the segmenter lazily, because loading its Unicode data would slow down CLI startup.
-  graphemes ??= new Intl.Segmenter("en", { granularity: "grapheme" });
+  if (NARROW.test(text)) return text.slice(0, Math.max(0, columns));
   let head = "";
   let width = 0;
-  for (const { segment } of graphemes.segment(text)) {
+  for (const { segment } of graphemesOf(text)) {
     width += textWidth(segment);
     if (width > columns) break;
     head += segment;
   }
   return head;
+}
+
+/** Returns the index at which the grapheme around `index` starts, or `index` at the text's end. */
+export function graphemeStart(text: string, index: number): number {
+  return index < text.length ? graphemesOf(text).containing(index)!.index : index;
 }
 
 /** Truncates `text` to the given width, appending `ellipsis` if anything was cut. */
@@ -66,4 +70,10 @@ export function clipText(text: string, columns: number, ellipsis: string): strin
 
 export function padText(text: string, columns: number): string {
   return text + " ".repeat(Math.max(0, columns - textWidth(text)));
+}
+
+function graphemesOf(text: string): Intl.Segments {
+  // Create the segmenter lazily, because loading its Unicode data would slow down CLI startup.
+  graphemes ??= new Intl.Segmenter("en", { granularity: "grapheme" });
+  return graphemes.segment(text);
 }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { splitAtRightToLeft } from "./client/direction.ts";
 
 /** Trusted markup. Create instances with {@linkcode html} or {@linkcode markup}. */
 export class Html {
@@ -38,6 +39,11 @@ export function html(strings: TemplateStringsArray, ...parts: readonly HtmlPart[
  */
 export function markup(text: string): Html {
   return new Html(text);
+}
+
+/** Escapes a text that contains JSON, so that each of its strings keeps its own direction. */
+export function jsonText(text: string): Html {
+  return html`${splitAtRightToLeft(text).map((part, i) => (i % 2 === 0 ? part : html`<bdi>${part}</bdi>`))}`;
 }
 
 /** Control characters (except newline and tab) and bidirectional formatting characters. */

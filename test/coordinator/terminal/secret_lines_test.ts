@@ -15,6 +15,7 @@ import { lineWidth, renderLine } from "../../../ui/terminal/line.ts";
 import { merged, STARTED_AT_MS, styledTexts, viewOf } from "./views.ts";
 
 const SPACE = { columns: 79, lines: 7, glyphs: UNICODE };
+const FAMILY = "👩\u200d👩\u200d👧";
 const WON: HearsayEvent = { kind: "winner", robot: "r2" };
 
 function knows(robot: string, count: number, bits: number): HearsayEvent {
@@ -60,9 +61,26 @@ test.for([
   ["a\u001b[2J\u0007 \u202eb", undefined, " a\\u{1b}[2J\\u{7} \\u{202e}b"],
   ["日本語 text", 2, " 日本語 text"],
   [Buffer.of(0x89, 0x50, 0x4e, 0x47, 0x0d, 0), 5, " 89504e47... 00"],
-  ["x".repeat(100), undefined, ` ${"x".repeat(20)}...`],
+  ["x".repeat(100), undefined, ` ${"x".repeat(77)}…`],
+  [
+    "https://example.org/a/long/path?q=1 next",
+    undefined,
+    " https://example.org/a/long/path?q=1 next",
+  ],
+  ["語".repeat(50), undefined, ` ${"語".repeat(38)}…`],
+  [FAMILY.repeat(50), undefined, ` ${FAMILY.repeat(38)}…`],
+  [`${FAMILY}e\u0301`, 3, ` ${FAMILY}e\u0301`],
 ] as const)("makes the secret %j printable", ([secret, chunkBytes, line]) => {
   expect(draw(viewWith(secret, [WON], chunkBytes))[1]).toBe(line);
+});
+
+test.for([
+  [undefined, 16],
+  [1000, 65],
+  [65_536, 1],
+] as const)("previews whole pieces of size %s within the first 64 KiB", ([chunkBytes, count]) => {
+  const { preview } = viewWith("x".repeat(200_000), [], chunkBytes);
+  expect(preview).toEqual(Array.from({ length: count }, () => "x".repeat(chunkBytes ?? 4096)));
 });
 
 test("cuts a long secret of wide characters and says how many words follow", () => {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { splitAtRightToLeft } from "./direction.ts";
 
 /**
  * Returns the first element that matches `selector`.
@@ -28,4 +29,9 @@ export function element<Tag extends keyof HTMLElementTagNameMap>(
   created.textContent = text;
   if (className !== "") created.className = className;
   return created;
+}
+
+/** Returns the nodes for a text that contains JSON, in which each string keeps its own direction. */
+export function jsonNodes(text: string): (string | HTMLElement)[] {
+  return splitAtRightToLeft(text).map((part, i) => (i % 2 === 0 ? part : element("bdi", part)));
 }

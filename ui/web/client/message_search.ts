@@ -5,7 +5,7 @@
  */
 import { parseJson, stringifyJson } from "../../../lib/json.ts";
 import { rangesInclude } from "../../../lib/knowledge.ts";
-import { element, find } from "./dom.ts";
+import { element, find, jsonNodes } from "./dom.ts";
 import { describeOutcome, isLost } from "./delivery_outcome.ts";
 import type { Messages } from "./messages.ts";
 import type { DeliveryTable } from "./delivery_table.ts";
@@ -82,7 +82,8 @@ export function listDeliveries(
       latency,
       messages.bodies[message]!.slice(0, PREVIEW_LENGTH_MAX),
     ];
-    row.append(cell, ...texts.map((text) => element("td", text)));
+    row.append(cell);
+    for (const text of texts) row.insertCell().append(...jsonNodes(text));
     return row;
   });
   find("#list tbody").replaceChildren(...rows);

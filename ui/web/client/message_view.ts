@@ -14,7 +14,7 @@ import {
   deliveriesWithin,
 } from "./diagram.ts";
 import { pluralize, formatThousands } from "../../../lib/format.ts";
-import { find } from "./dom.ts";
+import { find, jsonNodes } from "./dom.ts";
 import { describeDelivery, listDeliveries, search, stepThrough } from "./message_search.ts";
 import { formatCountsByName, type Messages } from "./messages.ts";
 import type { Playhead } from "./playhead.ts";
@@ -57,7 +57,7 @@ export function showMessages(
     if (delivery === undefined) return;
     const { messages } = diagram;
     const { deliveries } = messages;
-    find("#message").textContent = describeDelivery(messages, delivery);
+    find("#message").replaceChildren(...jsonNodes(describeDelivery(messages, delivery)));
     const fromS = deliveries.fromS[delivery]!;
     const toS = deliveries.toS[delivery]!;
     if (toS < view.fromS || fromS > view.toS) view.center(fromS);

@@ -8,7 +8,7 @@ export interface PageSecret {
   readonly wordCount: number;
   /** Number of leading words whose positions the robots report. */
   readonly shownCount: number;
-  /** Printable text of those words, or null if the secret is hidden. */
+  /** Printable text of those words, or of fewer if they are long. Null if the secret is hidden. */
   readonly words: readonly string[] | null;
 }
 

@@ -252,7 +252,7 @@ function stateEntries(states: ReadonlyMap<string, number>, { values }: Picture):
   const listed = rest.splice(0, rest.length > LISTED_STATES_MAX ? LISTED_STATES_MAX - 1 : Infinity);
   const entries = listed.map(([state, count]) => {
     const { shape, color } = markOf(states.get(state)!);
-    const entry = legendEntry(shape, "state", `${state}: ${formatThousands(count)}`);
+    const entry = legendEntry(shape, "state", element("bdi", state), `: ${formatThousands(count)}`);
     entry.querySelector("path")!.style.fill = color;
     return entry;
   });
@@ -262,11 +262,11 @@ function stateEntries(states: ReadonlyMap<string, number>, { values }: Picture):
   return [...entries, element("li", others)];
 }
 
-function legendEntry(shape: string, className: string, text: string): HTMLElement {
+function legendEntry(shape: string, className: string, ...text: (string | Node)[]): HTMLElement {
   const entry = element("li");
   // Only constants of this module become markup. The text comes from the protocol.
   entry.innerHTML = `<svg viewBox="-1.4 -1.4 2.8 2.8" aria-hidden="true"><path class="${className}" d="${shape}"/></svg>`;
-  entry.append(text);
+  entry.append(...text);
   return entry;
 }
 

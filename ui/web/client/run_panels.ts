@@ -5,6 +5,7 @@
  * @module
  */
 import { formatThousands, pluralize } from "../../../lib/format.ts";
+import { RIGHT_TO_LEFT } from "./direction.ts";
 import { element, find } from "./dom.ts";
 import type { KnownWordsRecord, PageSecret, RedisState } from "./panel_data.ts";
 import { isUp } from "./robots.ts";
@@ -30,7 +31,7 @@ export class SecretPanel {
     this.#records.clear();
     this.#winner = undefined;
     this.#shown = null;
-    if (this.#secret?.wordCount === secret.wordCount) return;
+    if (JSON.stringify(this.#secret) === JSON.stringify(secret)) return;
     this.#secret = secret;
     const words = secret.words ?? Array.from({ length: secret.shownCount }, () => " ");
     this.#spans = words.map((word) => element("span", word.trimEnd()));
@@ -39,6 +40,7 @@ export class SecretPanel {
     paragraph.classList.toggle("masked", secret.words === null);
     for (const [i, span] of this.#spans.entries()) {
       span.dataset["index"] = String(i);
+      if (secret.words !== null) addIndexLabel(span);
       paragraph.append(span, words[i]!.endsWith(" ") ? " " : "");
     }
     find("#secret").hidden = false;
@@ -58,7 +60,8 @@ export class SecretPanel {
   show(run: RunData | undefined, atS: number, selected: number | undefined, runName = ""): void {
     if (run === undefined || this.#secret === undefined) return;
     const record = this.#recordAt(run, atS, selected);
-    const { wordCount, shownCount, words } = this.#secret;
+    const { wordCount, words } = this.#secret;
+    const shownCount = this.#spans.length;
     const name = selected === undefined ? "no robot is" : `${run.metadata.nodes[selected]} is not`;
     const isStream = run.metadata.gossip?.stream !== undefined;
     const subject = isStream ? "The stream" : "The secret";
@@ -152,6 +155,18 @@ export function showRedisState(state: RedisState): void {
     ["job", "robot", "reason", "state"],
     restartJobs.map((job) => [job.id, job.robot, job.reason, job.state]),
   );
+}
+
+/**
+ * Adds the element in which a report shows a word's index. It has no direction of its own, so an
+ * invisible mark before it keeps it with its word where the text changes direction.
+ */
+function addIndexLabel(span: HTMLElement): void {
+  const letter = /^\p{L}/u.exec(span.textContent)?.[0];
+  if (letter !== undefined) span.dataset["mark"] = RIGHT_TO_LEFT.test(letter) ? "\u200f" : "\u200e";
+  const label = element("i");
+  label.dataset["index"] = span.dataset["index"];
+  span.prepend(label);
 }
 
 /** Replaces an element's text only if it differs, so that the user's selection is kept. */

@@ -19,6 +19,9 @@ const ROW_HEIGHT = 28;
 /** Dropped messages without the word that a path lists. A long partition causes thousands. */
 const MISSED_STEPS_MAX = 8;
 
+/** Length of the longest word that a heading repeats. A longer one is only marked in the secret. */
+const QUOTED_LENGTH_MAX = 100;
+
 export class WordView {
   readonly #player: RunPlayer;
   readonly #secret: PageSecret;
@@ -89,7 +92,7 @@ export class WordView {
   #showTree(): void {
     const spread = this.#spread;
     const { run, word, holders, publishedS } = spread;
-    const text = this.#secret.words?.[word]?.trim();
+    const text = this.#secret.words?.[word]?.trim() ?? "";
     const reached = run.metadata.nodes.filter(
       (robot, slot) =>
         run.robots.crashS(slot) === Infinity &&
@@ -101,8 +104,12 @@ export class WordView {
     const cost = isCounted
       ? `, with ${pluralize(spread.countMessages(), "message")} that carried it`
       : "";
-    find("#tree-title").textContent =
-      `The tree of ${unitOf(run.metadata)} ${word}${text ? `, “${text}”` : ""}: ${formatThousands(reached)} of ${pluralize(run.robots.populationAt(run.endS), run.metadata.crashes ? "survivor" : "robot")}${cost}`;
+    const isQuoted = text !== "" && text.length <= QUOTED_LENGTH_MAX;
+    find("#tree-title").replaceChildren(
+      `The tree of ${unitOf(run.metadata)} ${word}`,
+      ...(isQuoted ? [", “", element("bdi", text), "”"] : []),
+      `: ${formatThousands(reached)} of ${pluralize(run.robots.populationAt(run.endS), run.metadata.crashes ? "survivor" : "robot")}${cost}`,
+    );
     for (const [i, span] of [...find("#secret-words").children].entries()) {
       span.classList.toggle("selected", i === word);
     }

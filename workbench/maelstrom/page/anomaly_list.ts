@@ -7,7 +7,7 @@
 import { readFileSync } from "node:fs";
 import { formatThousands } from "../../../lib/format.ts";
 import { stringifyJson } from "../../../lib/json.ts";
-import { type Html, html } from "../../../ui/web/html.ts";
+import { type Html, html, jsonText } from "../../../ui/web/html.ts";
 import {
   type HistoryEvent,
   type Operation,
@@ -37,6 +37,9 @@ export const REPORT_STYLE: string = readFileSync(new URL("style.css", import.met
 
 /** Limit on both the anomalies listed per type and the events linked per anomaly. */
 const LISTED_MAX = 200;
+
+/** Room for an anomaly's operations. It takes the reads of a long cycle, and any ordinary value. */
+const LIST_ROOM = { count: 48, columns: 4000 };
 
 /** Number of linearized operations that are listed without a click. */
 const STEPS_LISTED = 5;
@@ -87,8 +90,8 @@ export function renderAnomalies(
     if (first!.value !== undefined) evidence.reverse();
     return html`<li>
       <p>
-        <strong>${anomaly}</strong>${lead.trimStart().slice(anomaly.length)}
-        ${clauses.map((clause) => html`<br />${clause}`)}
+        <strong>${anomaly}</strong>${jsonText(lead.trimStart().slice(anomaly.length))}
+        ${clauses.map((clause) => html`<br />${jsonText(clause)}`)}
       </p>
       ${evidence} ${renderLink(first!, source)} ${renderCollapsed(others, source)}
     </li> `;
@@ -109,7 +112,7 @@ function renderEvidence(
   { lines }: AnomalySource,
 ): Html | false {
   if (anomaly.quotes !== undefined)
-    return html`<pre tabindex="0">${anomaly.quotes.join("\n")}</pre>`;
+    return html`<pre tabindex="0">${jsonText(anomaly.quotes.join("\n"))}</pre>`;
   const bars = shownOperations(anomaly, operations).map((operation): TimelineBar => ({
     ...operation,
     role: "involved",
@@ -120,7 +123,7 @@ function renderEvidence(
   return html`${anomaly.cycle !== undefined && renderCycle(cycleRows(anomaly.cycle, operations))}
     ${bars.length > 1 && anomaly.prefix === undefined && dependsOnTime(anomaly) && renderTimeline(bars)}
     <ul>
-      ${listOperations(anomaly, operations, lines).map((line) => html`<li>${line}</li>`)}
+      ${listOperations(anomaly, operations, lines, LIST_ROOM).map((line) => html`<li>${jsonText(line)}</li>`)}
     </ul>
     ${anomaly.prefix !== undefined && renderPrefix(anomaly.prefix, lines)}`;
 }
@@ -128,7 +131,8 @@ function renderEvidence(
 /** Draws a cycle as a list, so that its text wraps on a phone. The style sheet adds the arrows. */
 function renderCycle(rows: readonly CycleRow[]): Html {
   const items = rows.map(
-    ({ transaction, arrow }) => html`<li><code>${transaction}</code><span>${arrow}</span></li>`,
+    ({ transaction, arrow }) =>
+      html`<li><code>${jsonText(transaction)}</code><span>${jsonText(arrow)}</span></li>`,
   );
   return html`<ol class="cycle" aria-label="Cycle of transactions: the last leads to the first">
     ${items}
@@ -147,8 +151,8 @@ function renderPrefix(prefix: ValidPrefix, lines?: readonly number[]): Html {
     html`<tr class="${kind}">
       <td>${position}</td>
       <td>${process}</td>
-      <td>${text}</td>
-      <td>${state}</td>
+      <td>${jsonText(text)}</td>
+      <td>${jsonText(state)}</td>
       <td>${lines?.[invokedAt] ?? invokedAt}</td>
     </tr>`;
   const rows = steps.map((step, at) =>
@@ -204,7 +208,7 @@ function renderCollapsed(others: readonly Anomaly[], source: AnomalySource): Htm
   return html`<details>
     <summary>${summary}</summary>
     <ul>
-      ${cases.slice(0, LISTED_MAX).map((each) => html`<li>${attachUnits(each.what)} ${renderLink(each, source)}</li> `)}
+      ${cases.slice(0, LISTED_MAX).map((each) => html`<li>${jsonText(attachUnits(each.what))} ${renderLink(each, source)}</li> `)}
     </ul>
   </details>`;
 }

@@ -17,7 +17,7 @@ import type { Anomaly } from "../workload.ts";
 import { attachUnits, renderAnomalies, renderIsolation, renderVerdict } from "./anomaly_list.ts";
 import { renderSequenceDiagram } from "./sequence_diagram.ts";
 import type { FaultSpan } from "../record/fault_spans.ts";
-import { type Html, html } from "../../../ui/web/html.ts";
+import { type Html, html, jsonText } from "../../../ui/web/html.ts";
 import { formatTimestamp } from "../../clock/clock.ts";
 import { type OperationStats, DISPLAYED_QUANTILES } from "./series.ts";
 import { faultLabel } from "./fault_lanes.ts";
@@ -103,7 +103,7 @@ function textReport(reportText: string): Html | false {
     reportText !== "" &&
     html`<details>
       <summary>Text report</summary>
-      <pre class="terminal" tabindex="0">${reportText}</pre>
+      <pre class="terminal" tabindex="0">${jsonText(reportText)}</pre>
     </details>`
   );
 }
@@ -187,8 +187,8 @@ export function nodeErrorSections({ record }: TestOutcome): Html[] {
       formatTimestamp(atNs),
       event,
       reason,
-      truncateJson(request),
-      truncateJson(response),
+      jsonText(truncateJson(request)),
+      jsonText(truncateJson(response)),
     ]);
   return [
     crashes.length > 0 &&
@@ -219,7 +219,7 @@ export function resultsSection({ results, record }: TestOutcome): Html {
     </details>
     <details>
       <summary>Results</summary>
-      <pre tabindex="0">${truncateJson(results, 100_000, 2)}</pre>
+      <pre tabindex="0">${jsonText(truncateJson(results, 100_000, 2))}</pre>
     </details>
     <p>
       Raw data: ${files.map((name) => html`<a href="${name}">${name}</a> `)}and
@@ -231,7 +231,7 @@ export function resultsSection({ results, record }: TestOutcome): Html {
 function table(
   caption: string,
   headers: readonly string[],
-  rows: readonly (readonly (string | number)[])[],
+  rows: readonly (readonly (string | number | Html)[])[],
 ): Html {
   const head = headers.map((text) => html`<th scope="col">${text}</th>`);
   const body = rows.map(

@@ -4,6 +4,7 @@
  * @module
  */
 import { pluralize } from "../../../lib/format.ts";
+import { RIGHT_TO_LEFT } from "../../../ui/web/client/direction.ts";
 import type { Json, Operation, Verdict } from "../../checkers/history.ts";
 import { identityOf, isList } from "../../checkers/json_values.ts";
 import { UPDATES } from "../../checkers/tested_updates.ts";
@@ -80,9 +81,13 @@ export function operationsAt({ events }: Anomaly, operations: readonly Operation
 }
 
 /** Returns the operations to draw and list. A long proof shows its end, where the violation is. */
-export function shownOperations(anomaly: Anomaly, operations: readonly Operation[]): Operation[] {
+export function shownOperations(
+  anomaly: Anomaly,
+  operations: readonly Operation[],
+  count: number = LISTED_MAX,
+): Operation[] {
   const all = operationsAt(anomaly, operations);
-  return anomaly.prefix === undefined ? all.slice(0, LISTED_MAX) : all.slice(-LISTED_MAX);
+  return anomaly.prefix === undefined ? all.slice(0, count) : all.slice(-count);
 }
 
 /** Formats a result. If `traced` is given, says only whether a longer array contains that value. */
@@ -97,10 +102,17 @@ export function formatResult(value: Json, traced?: Json): string {
  * Labels an operation for a timeline. Transactions have the same names as in problem descriptions:
  * T0, T1 and so on, by their position in `operations`.
  */
-export function diagramEntry(operation: Operation, operations: readonly Operation[]): DiagramEntry {
+export function diagramEntry(
+  operation: Operation,
+  operations: readonly Operation[],
+  columns?: number,
+): DiagramEntry {
   const name = isTransaction(operation) ? `T${operations.indexOf(operation)}` : operation.f;
   const key = operation.key === undefined ? "" : `(${clipJson(operation.key).replaceAll('"', "")})`;
-  return { operation, text: `${name}${key} ${valueOf(operation)}${outcomeSuffix(operation)}` };
+  return {
+    operation,
+    text: `${name}${key} ${valueOf(operation, columns)}${outcomeSuffix(operation)}`,
+  };
 }
 
 /** Returns whether an operation is a transaction. Elle's may have any name, but fixed steps. */
@@ -110,23 +122,26 @@ function isTransaction({ f, argument }: Operation): boolean {
 }
 
 /** Formats an operation's value without JSON quotes to save space. */
-function valueOf(operation: Operation): string {
+function valueOf(operation: Operation, columns?: number): string {
   const { f, argument, value, type } = operation;
   // An update often completes with a status such as "OK", which does not say what it wrote. A send
   // is the exception, because only its result has the offset.
   const hasResult = type === "ok" && (f === "send" || !UPDATES.has(f));
   const known = hasResult ? value : argument;
-  if (!isTransaction(operation) || !isList(known)) return withoutQuotes(clipJson(known));
+  if (!isTransaction(operation) || !isList(known)) return withoutQuotes(clipJson(known, columns));
   const parts = known.map((part) =>
-    isList(part) ? part.map((each) => clipJson(each)).join(" ") : "",
+    isList(part) ? part.map((each) => clipJson(each, columns)).join(" ") : "",
   );
-  return clip(withoutQuotes(parts.join(", ")));
+  return clip(withoutQuotes(parts.join(", ")), columns);
 }
 
-/** Removes the quotes from JSON text, except around strings that would pass for another type. */
+/**
+ * Removes the quotes from JSON text, except around strings that would pass for another type, or
+ * that would swap places with their neighbors because they run from right to left.
+ */
 function withoutQuotes(json: string): string {
   return json.replaceAll(/"((?:[^"\\]|\\.)*)"?/g, (quoted, text: string) =>
-    /^(|-?[\d.]+|true|false|null|[[{].*)$/.test(text) ? quoted : text,
+    /^(|-?[\d.]+|true|false|null|[[{].*)$/.test(text) || RIGHT_TO_LEFT.test(text) ? quoted : text,
   );
 }
 
@@ -141,18 +156,20 @@ const LISTED_MAX = 12;
  * Lists an anomaly's operations, each with the position of its invocation.
  *
  * @param lines The line number of each event, if the history was read from a file.
+ * @param room The number of operations and the width of each value, by default for a terminal.
  */
 export function listOperations(
   anomaly: Anomaly,
   operations: readonly Operation[],
   lines?: readonly number[],
+  room?: { readonly count: number; readonly columns: number },
 ): string[] {
-  const shown = shownOperations(anomaly, operations);
+  const shown = shownOperations(anomaly, operations, room?.count);
   const omittedCount = operationsAt(anomaly, operations).length - shown.length;
   const listed = shown.map((operation) => {
     const { process, invokedAt } = operation;
     const line = lines === undefined ? "" : `line ${lines[invokedAt]}, `;
-    const label = operationLabel(operation, anomaly, operations);
+    const label = operationLabel(operation, anomaly, operations, room?.columns);
     return `${line}event ${invokedAt}, process ${process}: ${label}`;
   });
   if (omittedCount === 0) return listed;
@@ -164,9 +181,10 @@ export function operationLabel(
   operation: Operation,
   { value: traced }: Anomaly,
   operations: readonly Operation[],
+  columns?: number,
 ): string {
   const { f, type, value } = operation;
   if (f === "read" && type === "ok" && traced !== undefined)
     return `read ${formatResult(value, traced)}`;
-  return diagramEntry(operation, operations).text;
+  return diagramEntry(operation, operations, columns).text;
 }

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { find } from "../../../../ui/web/client/dom.ts";
+import { find, jsonNodes } from "../../../../ui/web/client/dom.ts";
 import { readMessages, loadRun, unpack } from "../../../../ui/web/client/load.ts";
 import { showMessages } from "../../../../ui/web/client/message_view.ts";
 import { RunPlayer } from "../../../../ui/web/client/player.ts";
@@ -58,7 +58,7 @@ function startTimeline(
   let marked = new Set<Bar>();
   let pinned: Bar | undefined;
   const show = (bar: Bar): void => {
-    detail.textContent = describe(bar.operation);
+    detail.replaceChildren(...jsonNodes(describe(bar.operation)));
   };
   const pin = (bar: Bar): void => {
     pinned = bar;
@@ -93,7 +93,9 @@ function startTimeline(
     );
     marked = new Set(hit);
     pinned = hit[0];
-    detail.textContent = hit.map(({ operation }) => describe(operation)).join("\n\n");
+    detail.replaceChildren(
+      ...jsonNodes(hit.map(({ operation }) => describe(operation)).join("\n\n")),
+    );
     redraw();
   };
 }
