@@ -139,9 +139,10 @@ function concurrent(...transactions: (readonly Step[])[]): HistoryEvent[] {
   );
 }
 
+const poll = (key: string): Step => ["poll", { [key]: [[0, 1]] }];
+const send = (key: string): Step => ["send", key, [0, 1]];
+
 test("names the message on each edge of a flow of information between logs", () => {
-  const poll = (key: string): Step => ["poll", { [key]: [[0, 1]] }];
-  const send = (key: string): Step => ["send", key, [0, 1]];
   const relays = [
     [poll("a"), send("b")],
     [poll("b"), send("c")],

@@ -21,11 +21,14 @@ type Step = readonly [f: string, subject?: string | Record<string, Entry[]>, sen
 const N = String.raw`(-?\d+)`;
 const BY = String.raw`\(${ACTOR}\)`;
 
+const stepsOf = ({ f, value }: Call): Step[] =>
+  ["send", "poll", "txn"].includes(f) ? (value as unknown as Step[]) : [];
+const has = (entries: Entry[], v: string, offset?: string): boolean =>
+  entries.some(([at, m]) => shows(v, m) && (offset === undefined || at === Number(offset)));
+
 export function auditKafka(audit: Audit): string | undefined {
   const { calls } = audit;
   let key = "";
-  const stepsOf = ({ f, value }: Call): Step[] =>
-    ["send", "poll", "txn"].includes(f) ? (value as unknown as Step[]) : [];
   const sent = (call: Call, name = key): Entry[] =>
     stepsOf(call).flatMap(([f, k, m]) =>
       f === "send" && k === name ? [typeof m === "object" ? m : [undefined, m!]] : [],
@@ -34,8 +37,6 @@ export function auditKafka(audit: Audit): string | undefined {
     stepsOf(call).flatMap(([f, byKey]) =>
       f === "poll" && typeof byKey === "object" ? (byKey?.[name] ?? []) : [],
     );
-  const has = (entries: Entry[], v: string, offset?: string): boolean =>
-    entries.some(([at, m]) => shows(v, m) && (offset === undefined || at === Number(offset)));
   const isPolled = (v: string): boolean => calls.some((c) => c.type === "ok" && has(polled(c), v));
   const saw = (call: Call, v: string, offset: string): boolean =>
     has([...sent(call), ...polled(call)], v, offset);

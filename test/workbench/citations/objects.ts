@@ -90,7 +90,7 @@ export function auditCounter(audit: Audit): string | undefined {
     }
     return sums;
   };
-  const returned = (name: string, v: string, test = (_: Set<number>): boolean => true) =>
+  const returned = (name: string, v: string, test: (sums: Set<number>) => boolean = () => true) =>
     audit.actor(name, (c) => isRead(c) && shows(v, c.value) && test(sumsFor(c)));
   return audit.firstFault([
     [

@@ -21,20 +21,20 @@ const T = String.raw`T(\d+)`;
 const V = VALUE;
 const PATH = String.raw`(T\d+ precedes T\d+(?:, which precedes T\d+)*)`;
 
+const stepsOf = (call: Call, key: string): Step[] =>
+  ((call.type === "ok" ? call.value : call.input) as Step[]).filter(([, k]) => shows(key, k));
+const readsIn = (steps: Step[]): Json[] => steps.flatMap(([f, , v]) => (f === "r" ? [v] : []));
+const writesIn = (steps: Step[]): Json[] => steps.flatMap(([f, , v]) => (f === "r" ? [] : [v]));
+const has = (values: readonly Json[], text: string): boolean => values.some((v) => shows(text, v));
+
 export function auditTransactions(audit: Audit, isList: boolean): string | undefined {
   const txn = (t: string): Call => audit.cite(audit.calls[Number(t)]);
-  const stepsOf = (call: Call, key: string): Step[] =>
-    ((call.type === "ok" ? call.value : call.input) as Step[]).filter(([, k]) => shows(key, k));
-  const readsIn = (steps: Step[]): Json[] => steps.flatMap(([f, , v]) => (f === "r" ? [v] : []));
-  const writesIn = (steps: Step[]): Json[] => steps.flatMap(([f, , v]) => (f === "r" ? [] : [v]));
   const steps = (t: string, key: string): Step[] => stepsOf(txn(t), key);
   const reads = (t: string, key: string): Json[] =>
     txn(t).type === "ok" ? readsIn(steps(t, key)) : [];
   const lists = (t: string, key: string): Json[][] => reads(t, key).map(elementsOf);
   const elementsOf = (read: Json): Json[] =>
     isList ? ((read ?? []) as Json[]) : read === null ? [] : [read];
-  const has = (values: readonly Json[], text: string): boolean =>
-    values.some((v) => shows(text, v));
   const returned = (t: string, key: string, text: string): boolean =>
     has(reads(t, key), text) || (isList && has(lists(t, key), text));
   const saw = (t: string, key: string, v: string): boolean => lists(t, key).some((l) => has(l, v));
@@ -241,7 +241,7 @@ export function auditTransactions(audit: Audit, isList: boolean): string | undef
       String.raw`(T\d+(?:, T\d+)+)(?: and \d+ more)? all read the same state of key ${V} and then wrote it, so none of them saw the others' updates`,
       (names, key) => {
         const ts = names.match(/\d+/g)!;
-        const state = JSON.stringify(lists(ts[0]!, key)[0]);
+        const state = JSON.stringify(lists(ts[0], key)[0]);
         return ts.every((t) =>
           someRead(
             t,
