@@ -48,9 +48,10 @@ test.for([
   for (const page of await pagesOf(secret)) {
     expect(await page.textContent("#secret-words")).toBe(secret);
     expect(await leftToRight(page, "#secret-words", start.split(" "))).toEqual(order);
-    // A label that is cut off from its word makes a second box.
-    const boxes = `[...document.querySelectorAll("#secret-words span")].slice(0, 5).map((word) => word.getClientRects().length)`;
-    expect(await page.evaluate(boxes)).toEqual([1, 1, 1, 1, 1]);
+    // An index that is cut off from its word makes the word's box span its neighbors.
+    const gaps = `[...document.querySelectorAll("#follow #secret-words span")].slice(0, 5).filter((word) =>
+      [...word.getClientRects()].reduce((sum, { width }) => sum + width, 1) < word.getBoundingClientRect().width).length`;
+    expect(await page.evaluate(gaps)).toBe(0);
     await expectFitsWithWideFont(page);
     await expectAccessible(page);
   }
