@@ -406,7 +406,7 @@ function findBrokenPromise(run: RunFacts, option: Spelling): Finding | Absent {
   const missed = run.real && describeMissedWords(run);
   if (!missed) return undefined;
   const { setup, real, purpose } = run as Required<RunFacts>;
-  const { diedOut, deliveries, measurements, faults, restarts, down, messages, uploads } =
+  const { diedOut, deliveries, measurements, faultHistory, restarts, down, messages, uploads } =
     real.result;
   const broken = `${setup.protocol.name} broke its promise to converge`;
   const diedOutFinding: Finding = [
@@ -421,7 +421,7 @@ function findBrokenPromise(run: RunFacts, option: Spelling): Finding | Absent {
   const part = deliveries ?? measurements!;
   if (
     hasWinner(setup) ||
-    faults.length > 0 ||
+    faultHistory.length > 0 ||
     real.end.cause !== "measured" ||
     deliveries?.hasEndedEarly
   )
@@ -437,7 +437,7 @@ function findBrokenPromise(run: RunFacts, option: Spelling): Finding | Absent {
  */
 function deadlineShare({ setup, real }: RunFacts): number {
   const { robots, stream, gossipMs, topology, network } = setup!;
-  if (!real || topology || network || real.result.overload || real.result.faults.length > 0)
+  if (!real || topology || network || real.result.overload || real.result.faultHistory.length > 0)
     return 0;
   const rounds = stream ? stream.coolDownMs / gossipMs : real.result.measurements!.end.rounds;
   return real.result.deliveries?.hasEndedEarly ? 0 : rounds / convergenceRounds(robots);

@@ -6,31 +6,14 @@
 import { pluralize } from "../lib/format.ts";
 import type { GossipResult } from "../lib/gossip/result.ts";
 import type { LostAttempt } from "../robots/redis/run_config.ts";
+import type { TimedFault } from "../lib/faults/describe.ts";
+import type { MessageCounts } from "../lib/gossip/result.ts";
 
 const LOSS_TEXTS: Record<LostAttempt["cause"], string> = {
   "server-changed": "Redis restarted or failed over",
   "data-lost": "Redis lost the run's data",
   "coordinator-replaced": "the observer's state was lost with the previous coordinator",
 };
-
-export interface MessageCounts {
-  /** Number of messages passed to a transport. */
-  sent: number;
-  /** Number of messages received and decoded, including duplicates. */
-  delivered: number;
-  /** Number of messages dropped by fault injection, a full queue or a robot that was down. */
-  lost: number;
-  /** Number of messages that Redis has not confirmed, as in an outage. Some may have arrived. */
-  unreachable: number;
-  /** Number of duplicate messages created by fault injection. */
-  duplicated: number;
-  /** Number of messages delayed or reordered by fault injection. */
-  delayed: number;
-  /** Number of messages corrupted or truncated by fault injection. */
-  corrupted: number;
-  /** Number of messages rejected because the receiver's inbox was full. */
-  rejected: number;
-}
 
 /** A host that has run robots. Hosts that have the same name count as one. */
 export interface HostTally {
@@ -67,6 +50,8 @@ export interface RunResult extends GossipResult, Partial<SecretFile> {
   readonly network: string;
   /** Descriptions of the faults with which the attempt started. */
   readonly faults: readonly string[];
+  /** All faults of the attempt with their times, including those that a user set or removed later. */
+  readonly faultHistory: readonly TimedFault[];
   /** Number of robots configured with `--robots`. */
   readonly robots: number;
   /** Number of robots that started. It exceeds `robots` if additional robots joined. */

@@ -31,6 +31,7 @@ import { describeNetwork } from "../lib/gossip/network.ts";
 import { formatTopology } from "../lib/gossip/topology.ts";
 import { PACKAGE_ROOT } from "../lib/platform/paths.ts";
 import { DEFAULT_PROTOCOL, formatProtocol } from "../robots/protocols/choice.ts";
+import { describeTimedFault, lastsThroughout } from "../lib/faults/describe.ts";
 
 const LABEL_COLUMNS = 12;
 
@@ -42,6 +43,9 @@ const LOG_TAIL_BYTES = 1024 * 1024;
 
 /** More hosts than this are counted instead of named. The report names all of them. */
 const NAMED_HOSTS_MAX = 8;
+
+/** The faults that began or ended during the run. More would push the answer off the screen. */
+const LISTED_CHANGES_MAX = 10;
 
 /** Docker names a host after the ID of its container, which tells a reader nothing. */
 const CONTAINER_ID = /^[0-9a-f]{12}$/;
@@ -118,11 +122,17 @@ function realRows(outcome: RunOutcome): SummaryRow[] {
   const { result } = outcome.facts.real;
   const { violationCount, quarantined, attempts } = result;
   const faults = faultPhrases(outcome);
+  const lasting = result.faultHistory.filter(lastsThroughout).map(({ what }) => what);
+  const changes = result.faultHistory
+    .filter((each) => !lastsThroughout(each))
+    .map(describeTimedFault);
+  const unlisted = changes.splice(LISTED_CHANGES_MAX).length;
   const edgeCount = outcome.facts.setup?.topology?.edgeCount;
   return rowsOf([
     ["attempts", attempts > 1 && `${attempts}; these figures describe the last one`],
     ["network", networkPhrases(outcome.facts)],
     ["faults", faults],
+    ["changes", [...changes, unlisted && `${formatThousands(unlisted)} more in the report`]],
     ["robots", robotPhrases(result)],
     ["hosts", (result.hosts.length > 1 || outcome.hasRemoteRobots) && hostPhrases(result)],
     [
@@ -139,9 +149,9 @@ function realRows(outcome: RunOutcome): SummaryRow[] {
         result.protocol !== formatProtocol(DEFAULT_PROTOCOL) && result.protocol,
         result.topology !== formatTopology(undefined) && result.topology,
         edgeCount && pluralize(edgeCount, "edge"),
-        faults.length + result.faults.length === 0 && "no faults",
+        faults.length + result.faultHistory.length === 0 && "no faults",
         // The counts of lost or delayed messages are not enough to repeat the run.
-        ...(outcome.demonstrationFaults === "all" ? [] : result.faults).filter(
+        ...(outcome.demonstrationFaults === "all" ? [] : lasting).filter(
           (rule) => !outcome.processFaults?.has(rule),
         ),
         `seed ${result.seed}`,

@@ -4,12 +4,12 @@
  * @module
  */
 import { Argument, type Command, Option } from "commander";
-import { describeRule } from "../../lib/faults/describe.ts";
-import { type FaultPlan, NO_FAULTS, type Rule } from "../../lib/faults/plan.ts";
+import { describeFaults } from "../../lib/faults/describe.ts";
+import { type FaultPlan, isPartitionRule, NO_FAULTS, type Rule } from "../../lib/faults/plan.ts";
 import type { RunName } from "../../robots/redis/keys.ts";
 import { parsePlan } from "../../lib/faults/parse_plan.ts";
 import { refuseInvalid, usageError, type UserError } from "../../lib/platform/user_error.ts";
-import { changeFaults, withoutPartitions } from "../../coordinator/nemesis/change_faults.ts";
+import { changeFaults } from "../../coordinator/nemesis/change_faults.ts";
 import { type MessageFaultSettings, readPlan, rulesOf } from "../../coordinator/settings/faults.ts";
 import { faultOptions } from "../shared/setting_options.ts";
 import { commandOnRun, type JsonRunFlags, withRun } from "./open_run.ts";
@@ -70,8 +70,8 @@ Remove only the partitions, or all faults:
   hearsay faults demo heal
   hearsay faults demo clear
 
-Changes reach every robot within a second. Permanent crashes (--crash) can be
-neither added nor removed.`,
+Changes reach every robot within a second. Permanent crashes (--crash) and
+--kill-every can be neither added nor removed.`,
     )
     .action(perform);
   command.optionsGroup("Faults for 'set':");
@@ -88,10 +88,10 @@ const HEADINGS: Partial<Record<Action, string>> = {
 async function perform(run: RunName, action: Action, args: string[], flags: Flags): Promise<void> {
   checkUsage(action, args, flags);
   const change = changeOf(action, args, flags);
-  await withRun(run, flags, async ({ store }) => {
+  await withRun(run, flags, async ({ store, description }) => {
     const plan =
       change === undefined ? (await store.faults.get()).plan : await changeFaults(store, change);
-    printFaultPlan(run, plan ?? NO_FAULTS, HEADINGS[action], flags);
+    printFaultPlan(run, plan ?? NO_FAULTS, description.config.killEveryMs, HEADINGS[action], flags);
   });
 }
 
@@ -137,7 +137,7 @@ function changeOf(
     case "clear":
       return () => NO_FAULTS;
     case "heal":
-      return withoutPartitions;
+      return (plan) => ({ ...plan, rules: plan.rules.filter((rule) => !isPartitionRule(rule)) });
     case "partition": {
       const rule = partitionRule(args, flags.oneWay === true);
       return (current) => ({ ...current, rules: [...current.rules, rule] });
@@ -166,10 +166,11 @@ function partitionRule(args: readonly string[], oneWay: boolean): Rule {
 function printFaultPlan(
   run: RunName,
   plan: FaultPlan,
+  killEveryMs: number | undefined,
   heading: string | undefined,
   { json }: Flags,
 ): void {
-  const inWords = plan.rules.map(describeRule);
+  const inWords = describeFaults(plan, killEveryMs);
   if (json) {
     process.stdout.write(`${printableJson({ run, ...plan, inWords })}\n`);
     return;

@@ -157,23 +157,25 @@ export class RobotSupervisor {
     if (child === undefined) return command === "resume" && this.robots.restart(record);
     // Avoid reporting a second fault for a process that is already dying.
     if (child.isKilled || this.hasCrashedForGood(robot)) return true;
-    if (robot !== record.robot) {
-      child.forward(control);
-      return true;
-    }
+    const isMember = robot !== record.robot;
     // A plan with pauses is refused earlier, unless it was activated while this host was joining.
-    if (command === "pause" && !canPauseProcesses()) {
+    if (command === "pause" && !isMember && !canPauseProcesses()) {
       this.warn("pause-unsupported", cannotPauseMessage(this.#options.name));
       return true;
     }
-    if (command === "pause") child.pause(forMs);
+    if (isMember) child.forward(control);
+    else if (command === "pause") child.pause(forMs);
     else if (command === "resume") child.resume();
     else {
       record.downMs = forMs;
       child.kill();
     }
-    if (reason !== undefined) {
-      void this.report({ kind: "faulted", robot, generation: child.generation, reason });
+    // The process of a group reports the rules that hit its members. A user's command has no rule.
+    const event = { kind: "faulted", robot, generation: child.generation } as const;
+    if (reason !== undefined && !isMember) void this.report({ ...event, reason });
+    if (reason === undefined && command !== "resume") {
+      const durationMs = command === "pause" ? forMs : 0;
+      void this.report({ ...event, cause: "command", reason: `${command} ${robot}`, durationMs });
     }
     return true;
   }

@@ -12,6 +12,7 @@ import { readRunIndex, removeDataKeys, removeRunKeys } from "../../robots/redis/
 import { type RunDescription, RunStore } from "../../robots/redis/run_store.ts";
 import { encodeRunEnd } from "../../robots/redis/stored_json.ts";
 import type { RunVerdict } from "../../lib/gossip/result.ts";
+import type { RunTotals } from "../../robots/redis/run_store.ts";
 
 /**
  * Counts a heartbeat of the attempt ARGV[1], and returns who has the name. A count below ARGV[2]
@@ -52,10 +53,13 @@ redis.call('UNLINK', unpack(KEYS))`;
 const ABANDON_SCRIPT = `
 if isActive(state) then redis.call('HSET', KEYS[1], 'state', 'lost', 'abandoned', 1) end`;
 
+/** The other fields of a result are large, or may describe a hidden secret. */
+const TOTALS = ["elapsedMs", "messages", "messagesByName", "restarts", "faultHistory"] as const;
+
 const ACKNOWLEDGE_SCRIPT = `
 redis.call('UNLINK', KEYS[2])
 redis.call('HDEL', KEYS[1], 'secretDigest')
-redis.call('HSET', KEYS[1], 'reported', 1, 'verdict', ARGV[1])`;
+redis.call('HSET', KEYS[1], 'reported', 1, 'verdict', ARGV[1], 'totals', ARGV[2])`;
 
 /**
  * A coordinator's access to one attempt. As in Raft, each coordinator has a higher term than the one
@@ -145,10 +149,11 @@ export class CoordinatorStore extends RunStore {
   }
 
   /** Records that the outcome has been reported. Hosts then leave, and no coordinator attaches. */
-  async acknowledge(verdict?: RunVerdict): Promise<void> {
+  async acknowledge(verdict?: RunVerdict, result?: RunTotals): Promise<void> {
     const keys = [this.keys.run, this.keys.result];
-    if (!this.#isDeposed)
-      await this.eval(ACKNOWLEDGE_SCRIPT, keys, [JSON.stringify(verdict ?? null)]);
+    const totals = result && Object.fromEntries(TOTALS.map((name) => [name, result[name]]));
+    const values = [verdict, totals].map((value) => JSON.stringify(value ?? null));
+    if (!this.#isDeposed) await this.eval(ACKNOWLEDGE_SCRIPT, keys, values);
   }
 
   override async describe(): Promise<RunDescription | undefined> {

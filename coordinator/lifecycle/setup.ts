@@ -10,7 +10,6 @@ import { runHint } from "../progress/run_hint.ts";
 import { ownerOf, type RedisClient } from "../../redis/client.ts";
 import { chooseHashTags } from "../../robots/redis/keys.ts";
 import type { RobotId } from "../../lib/ids.ts";
-import { describeRule } from "../../lib/faults/describe.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { explainIfSlow, pollUntil } from "../../lib/platform/deadline.ts";
@@ -66,8 +65,6 @@ export interface RunContext extends RunInputs {
   readonly preview: readonly string[] | undefined;
   /** Address of the run's web page, if this process serves one. */
   readonly pageUrl: string | undefined;
-  /** Descriptions of the initial fault rules. */
-  readonly rules: readonly string[];
   /** See `RunDescription.openedAtMs`. The monitor moves it when the user starts a paused run. */
   openedAtMs: number;
   /** When the first attempt was opened, if this is a later one. */
@@ -102,7 +99,7 @@ export async function setUpRun(
 ): Promise<RunContext> {
   const { options, redisUrl, display, unfinished } = inputs;
   const { retry } = termination;
-  const { run, hostName: host, logLevel, faults } = options;
+  const { run, hostName: host, logLevel } = options;
   const words = splitSecret(options);
   const settings = createRunConfig(options, words.length);
   const secretDigest = secretDigestOf(settings, options.secret);
@@ -139,7 +136,6 @@ export async function setUpRun(
       shares,
       preview,
       pageUrl,
-      rules: faults.rules.map(describeRule),
       openedAtMs,
       firstOpenedAtMs: found?.earlierAttemptsMs ? openedAtMs - found.earlierAttemptsMs : undefined,
       lostAttempts: found?.lostAttempts ?? [],
@@ -219,7 +215,6 @@ export async function createNextAttempt(
   return {
     ...lost,
     options: { ...options, faults, hasKeptFaults },
-    rules: faults.rules.map(describeRule),
     shares: createShares(splitSecret(options), config),
     store,
     openedAtMs: nowMs,

@@ -6,13 +6,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { formatList } from "../../lib/format.ts";
 import type { RobotId } from "../../lib/ids.ts";
-import {
-  type FaultPlan,
-  isClaimRule,
-  isPartitionRule,
-  NO_FAULTS,
-  robotsInPlan,
-} from "../../lib/faults/plan.ts";
+import { type FaultPlan, isClaimRule, NO_FAULTS, robotsInPlan } from "../../lib/faults/plan.ts";
 import { parsePlan } from "../../lib/faults/parse_plan.ts";
 import { refuseInvalid, usageError, UserError } from "../../lib/platform/user_error.ts";
 import type { RegisteredHost } from "../host/host_registry.ts";
@@ -37,16 +31,13 @@ export async function changeFaults(
   store: RunStore,
   change: (current: FaultPlan) => FaultPlan,
 ): Promise<FaultPlan> {
-  const [description, { plan: current = NO_FAULTS }] = await Promise.all([
-    store.describe(),
-    store.faults.get(),
-  ]);
+  const [description, stored] = await Promise.all([store.describe(), store.faults.get()]);
   if (description === undefined || hasEnded(description.state)) {
     throw new UserError(
       `cannot change the fault plan of run ${store.run}: the run is not active (state: ${description?.state ?? "gone"})`,
     );
   }
-  const changed = withPermanentCrashes(change(current), description.config);
+  const changed = withPermanentCrashes(change(stored.plan ?? NO_FAULTS), description.config);
   const plan = refuseInvalid("this fault plan", () => parsePlan(changed));
   const claimRule = !hasWinner(description.config) && plan.rules.find(isClaimRule);
   if (claimRule)
@@ -58,8 +49,8 @@ export async function changeFaults(
     const { name, canPause = true } = JSON.parse(heartbeat) as RegisteredHost;
     if (!canPause) refuseProcessPauses(plan, description.config, name);
   }
-  await store.faults.set(plan);
-  return plan;
+  // Each retry means that another client has succeeded, so the clients as a whole make progress.
+  return (await store.faults.set(plan, stored)) ? plan : changeFaults(store, change);
 }
 
 /** @throws UserError (exit code 2) if the plan has a `crash-stop` rule that the run did not start with. */
@@ -74,11 +65,6 @@ function withPermanentCrashes(plan: FaultPlan, config: RunConfig): FaultPlan {
   throw usageError(
     `cannot add or change a crash-stop rule during a run: ${reason}; start a new run with --crash or --faults`,
   );
-}
-
-/** Removes the `partition` and `cut` rules from a plan and keeps the others. */
-export function withoutPartitions(plan: FaultPlan): FaultPlan {
-  return { ...plan, rules: plan.rules.filter((rule) => !isPartitionRule(rule)) };
 }
 
 /**

@@ -6,32 +6,26 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
-import { DELAY_MS_MAX, type FaultPlan, type Rule } from "../../lib/faults/plan.ts";
-import { withNetwork } from "../../lib/faults/network_rules.ts";
+import { DELAY_MS_MAX, type FaultPlan, isPartitionRule, type Rule } from "../../lib/faults/plan.ts";
+import { withNetworkFault } from "../../lib/faults/network_rules.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { sortRobots } from "../host/robot_order.ts";
 import { sendControl } from "../host/control.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
-import { changeFaults, checkRobotOrGroup, withoutPartitions } from "./change_faults.ts";
+import { changeFaults, checkRobotOrGroup } from "./change_faults.ts";
 import { rangeName } from "../../lib/robot_list.ts";
 import { groupSize } from "../../robots/redis/robot_groups.ts";
 
 /** Automatic restart delay for a robot killed from the web page. */
-const DOWN_MS = 30_000;
-
-const rate = z.number().min(0).max(1);
+export const DOWN_MS = 30_000;
 
 const commandSchema = z.discriminatedUnion("kind", [
   /** `cut` partitions the robots into two halves. */
   z.strictObject({ kind: z.enum(["cut", "heal"]) }),
   z.strictObject({ kind: z.literal("start") }),
   z.strictObject({ kind: z.enum(["kill", "revive"]), robot: z.string() }),
-  z.strictObject({
-    kind: z.literal("network"),
-    loss: rate,
-    duplicate: rate,
-    delayMs: z.int().min(0).max(DELAY_MS_MAX),
-  }),
+  z.strictObject({ kind: z.enum(["loss", "duplicate"]), value: z.number().min(0).max(1) }),
+  z.strictObject({ kind: z.literal("delayMs"), value: z.int().min(0).max(DELAY_MS_MAX) }),
 ]);
 
 /**
@@ -61,10 +55,16 @@ export async function executePageCommand(store: RunStore, input: unknown): Promi
   }
   const slots = sortRobots(await store.roster.slots());
   await changeFaults(store, (plan) => {
-    if (request.kind === "heal") return withoutPartitions(plan);
-    if (request.kind === "network") return withNetwork(plan, request);
+    if (request.kind === "heal") return withoutBegunPartitions(plan, store.sinceStartMs);
+    if ("value" in request) return withNetworkFault(plan, request.kind, request.value);
     return withPartition(plan, firstHalf(slots));
   });
+}
+
+/** Heals what the page shows as a partition. One that the plan has scheduled for later remains. */
+function withoutBegunPartitions(plan: FaultPlan, sinceStartMs: number): FaultPlan {
+  const isLater = ({ afterMs = 0 }: Rule): boolean => afterMs > Math.max(0, sinceStartMs);
+  return { ...plan, rules: plan.rules.filter((rule) => !isPartitionRule(rule) || isLater(rule)) };
 }
 
 /** Returns half of the circles on the page or, if one group has all robots, half of that group. */

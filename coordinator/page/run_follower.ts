@@ -22,8 +22,12 @@ import { LiveRun } from "./live_run.ts";
 import { RedisProbe } from "./redis_probe.ts";
 import { endingOf, storedVerdict } from "../results/run_facts.ts";
 import { hasWinner } from "../../robots/protocols/choice.ts";
+import { monotonicNowMs } from "../../lib/platform/clock.ts";
 
 const READ_MS = 100;
+
+/** A reader has caught up once it gets events that are younger than this. */
+const CURRENT_MS = 2000;
 
 /** How long to try to read the words of the secret. After that, the page masks them. */
 const PREVIEW_TIMEOUT_MS = 2000;
@@ -62,6 +66,9 @@ export class RunFollower {
   #earlyEvents: HearsayEvent[] | undefined;
   #isPaused = false;
   #isSuperseded = false;
+  #hasRead = false;
+  /** Whether Redis has trimmed the event with the fault plan, and no later one has been read. */
+  #lacksPlan = false;
 
   constructor(options: RunFollowerOptions) {
     this.#options = options;
@@ -106,12 +113,16 @@ export class RunFollower {
     if (ended === undefined) return live.close();
     const verdict = storedVerdict(ended, live.tally);
     const report = directory ? `; the full report is in ${resolve(directory, "report.html")}` : "";
-    live.end(verdict.answer + report, endingOf(ended.end!, live.tally), verdict);
+    live.end(verdict.answer + report, {
+      ending: endingOf(ended.end!, live.tally),
+      verdict,
+      totals: ended.totals,
+    });
   }
 
   /** Shows the run from its start. The end of a pause and time zero both move the start. */
   #show(
-    { config, startedAtMs, startup, isPaused = false, lostAttempts = [] }: RunDescription,
+    { config, startedAtMs, startup, end, isPaused = false, lostAttempts = [] }: RunDescription,
     secret: PageSecret,
   ): void {
     const { store, feed } = this.#options;
@@ -125,6 +136,7 @@ export class RunFollower {
       startedAtMs,
       isPaused,
       isWaiting: startup === undefined,
+      hasEnded: end !== undefined,
       secret: hasWinner(config) ? secret : undefined,
       metadata: (recording) =>
         buildRealRunMetadata(config, recording, config.timeoutMs, this.#topology),
@@ -158,6 +170,7 @@ export class RunFollower {
       const events = await this.#liveness!.check().catch(ignoreOutage);
       for (const event of events ?? []) this.#live!.onEvent(event);
     }
+    this.#live!.onEnded();
     const endMs = performance.now() + FINAL_REPORTS_TIMEOUT_MS;
     // The coordinator stores its verdict once it has read the robots' final events.
     for (let isLast = false; !isLast;) {
@@ -194,8 +207,26 @@ export class RunFollower {
     // During a Redis outage the page simply receives no updates.
     const events = await this.#options.reader.read(READ_MS).catch(ignoreOutage);
     if (events === undefined) return sleep(READ_MS).then(() => 0);
+    const [first] = events;
+    // The first event of every run announces its fault plan.
+    if (first && !this.#hasRead && first.kind !== "planned") {
+      this.#live!.onTrimmed(first.atMs ?? 0);
+      this.#lacksPlan = true;
+    }
+    this.#hasRead ||= first !== undefined;
+    this.#lacksPlan &&= events.every(({ kind }) => kind !== "planned");
     for (const event of events) this.#live!.onEvent(event);
     this.#earlyEvents?.push(...events);
+    const isCurrent = (events.at(-1)?.atMs ?? Infinity) > monotonicNowMs() - CURRENT_MS;
+    if (this.#lacksPlan && isCurrent) await this.#readPlan();
     return events.length;
+  }
+
+  /** Shows the stored plan. No event has changed it, so it has applied to all that the page has. */
+  async #readPlan(): Promise<void> {
+    const stored = await this.#options.store.faults.get().catch(ignoreOutage);
+    this.#lacksPlan = stored === undefined;
+    if (stored?.plan)
+      this.#live!.onEvent({ kind: "planned", robot: "", reason: JSON.stringify(stored.plan) });
   }
 }

@@ -33,7 +33,7 @@ import type { RunEnding, RunVerdict } from "../../lib/gossip/result.ts";
 import { describeNetwork, meanLatencyMs } from "../../lib/gossip/network.ts";
 import { describeLatePercentile } from "../../lib/gossip/waits.ts";
 import { RECIPIENT_CRASHED } from "../../lib/events.ts";
-import { describeFaults } from "../../lib/faults/describe.ts";
+import { describeFaults, type TimedFault } from "../../lib/faults/describe.ts";
 import { type FaultPlan, NO_FAULTS } from "../../lib/faults/plan.ts";
 import { describeAbsent } from "../../results/caveats.ts";
 import type { RealRunFacts, RunSetup } from "../../results/facts.ts";
@@ -59,6 +59,8 @@ export interface FinishedRun extends RunConfig {
   readonly run: string;
   /** The faults with which the attempt started. */
   readonly plan: FaultPlan;
+  /** @default none */
+  readonly faultHistory?: readonly TimedFault[];
   /** Descriptions of the faults that the user has asked for. @default none */
   readonly requested?: readonly string[];
   readonly tally: RunTally;
@@ -161,6 +163,7 @@ function resultOf(finished: FinishedRun): RunResult {
     topology: formatTopology(finished.topology),
     network: describeNetwork(finished.network, robots).join(", "),
     faults: describeFaults(finished.plan, finished.killEveryMs),
+    faultHistory: finished.faultHistory ?? [],
     robots,
     robotsStarted: tally.started,
     ...(tally.removed > 0 && { robotsRemoved: tally.removed }),

@@ -20,8 +20,6 @@ export interface RunView {
    * have joined later.
    */
   readonly slots: readonly RobotId[];
-  /** Descriptions of the initial fault rules, matching the keys of `tally.fired`. */
-  readonly rules: readonly string[];
   /** Number of entries in each inbox. Only polled if the display sets `wantsBacklogs`. */
   readonly backlogs?: ReadonlyMap<string, number>;
   readonly state: RunState | undefined;

@@ -11,8 +11,17 @@ import {
   type Rule,
   RULE_DEFINITIONS,
 } from "./plan.ts";
-import { formatThousands, pluralize } from "../format.ts";
+import { formatDuration, formatThousands, pluralize } from "../format.ts";
 import { duration, list } from "./format.ts";
+
+/** A fault of a real run, and the time since time zero during which it was in effect. */
+export interface TimedFault {
+  /** The description of a rule, or of a command such as `kill r3`. */
+  readonly what: string;
+  readonly fromMs: number;
+  /** When the rule was removed or the robot restarted, or null if that has not happened. */
+  readonly toMs: number | null;
+}
 
 /**
  * Returns a one-line description of `rule`.
@@ -35,6 +44,18 @@ export function describeRule(rule: Rule): string {
 export function describeFaults({ rules }: FaultPlan, killEveryMs?: number): string[] {
   const kills = killEveryMs === undefined ? [] : [describeRandomKills(killEveryMs)];
   return [...rules.map(describeRule), ...kills];
+}
+
+/** Checks whether a fault was in effect from time zero to the end. */
+export function lastsThroughout({ fromMs, toMs }: TimedFault): boolean {
+  return fromMs === 0 && toMs === null;
+}
+
+/** Describes a fault with its times, such as `kill r3 (from 2 s until 4.5 s)`. */
+export function describeTimedFault({ what, fromMs, toMs }: TimedFault): string {
+  const from = fromMs > 0 && `from ${formatDuration(fromMs)}`;
+  const times = [from, toMs !== null && `until ${formatDuration(toMs)}`].filter(Boolean);
+  return times.length > 0 ? `${what} (${times.join(" ")})` : what;
 }
 
 /** Describes `--kill-every` in a real run. */

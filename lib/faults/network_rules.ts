@@ -41,11 +41,33 @@ export function networkOf({ rules }: FaultPlan): NetworkFaults {
   return found;
 }
 
-/** Returns a copy of `plan` with its network-wide rules replaced by `faults`. */
-export function withNetwork(plan: FaultPlan, faults: NetworkFaults): FaultPlan {
-  const others = plan.rules.filter((rule) => !isNetworkWide(rule));
-  return { ...plan, rules: [...networkRules(faults), ...others] };
+/**
+ * Returns a copy of `plan` in which {@linkcode networkOf} finds `value`. Only the rule that it reads
+ * changes, and that rule keeps its other fields.
+ */
+export function withNetworkFault(
+  plan: FaultPlan,
+  name: keyof NetworkFaults,
+  value: number,
+): FaultPlan {
+  const kind = name === "delayMs" ? "delay" : name;
+  const index = plan.rules.findLastIndex((rule) => isNetworkWide(rule) && rule.kind === kind);
+  const added = networkRules({ [name]: value });
+  const old = plan.rules[index];
+  if (old === undefined) {
+    // The rule goes where the options would put it, so that a report's command can use those.
+    const earlier = KINDS.slice(0, KINDS.indexOf(kind));
+    const place =
+      plan.rules.findLastIndex((rule) => isNetworkWide(rule) && earlier.includes(rule.kind)) + 1;
+    return { ...plan, rules: plan.rules.toSpliced(place, 0, ...added) };
+  }
+  // The jitter of `--delay` follows the delay. Any other was chosen separately.
+  const jitter = old.kind === "delay" && old.jitterMs === old.delayMs && { jitterMs: value };
+  const changed = { ...old, ...jitter, [kind === "delay" ? name : "rate"]: value };
+  return { ...plan, rules: plan.rules.toSpliced(index, 1, ...added.map(() => changed)) };
 }
+
+const KINDS: readonly string[] = ["loss", "duplicate", "delay"];
 
 const FIELDS = ["kind", "rate", "copies", "delayMs", "jitterMs"];
 
@@ -54,6 +76,5 @@ const FIELDS = ["kind", "rate", "copies", "delayMs", "jitterMs"];
  * times.
  */
 function isNetworkWide(rule: Rule): boolean {
-  const isBasicKind = rule.kind === "loss" || rule.kind === "duplicate" || rule.kind === "delay";
-  return isBasicKind && Object.keys(rule).every((field) => FIELDS.includes(field));
+  return KINDS.includes(rule.kind) && Object.keys(rule).every((field) => FIELDS.includes(field));
 }

@@ -18,6 +18,7 @@ import type { ClaimOutcome } from "../secret/winner_protocol.ts";
 import { ignoreOutage } from "../../redis/errors.ts";
 import type { PublishingFaults } from "./publish_result.ts";
 import type { RobotList } from "../../lib/robot_list.ts";
+import { processVersionOf } from "../redis/fault_store.ts";
 
 /**
  * Number of sequence numbers reserved per robot start. Each fault injection decision uses one
@@ -33,7 +34,7 @@ const DELAYED_TICKS_MAX = 1000;
 
 export interface GroupFaultsOptions {
   readonly plan: FaultPlan;
-  /** Version of the fault plan. Injected crashes are counted separately for each version. */
+  /** Version of the fault plan. Injected crashes are counted separately for each process version. */
   readonly version: string | undefined;
   /** The run's seed, so that all robots make the same random choices. */
   readonly seed: string;
@@ -203,7 +204,7 @@ export class RobotFaults implements PublishingFaults {
   }
 
   #crashCountField(rule: number): string {
-    return `deaths:${this.#group.options.version}:${rule}`;
+    return `deaths:${processVersionOf(this.#group.options.version)}:${rule}`;
   }
 
   #tickLater(perform: () => void, delayMs: number): void {

@@ -49,7 +49,8 @@ const REFUSAL = "ATTEMPTOVER";
 
 /** The run's hash and the attempt's ID come last, so that a script numbers only its own arguments. */
 const FENCE = `${ATTEMPT_FUNCTIONS}
-local state = stateOf(table.remove(KEYS), table.remove(ARGV))
+local attempt = table.remove(ARGV)
+local state = stateOf(table.remove(KEYS), attempt)
 if state == 'lost' then return redis.error_reply('${REFUSAL} the write was refused') end`;
 
 const WRITE_SCRIPT = `
@@ -82,7 +83,7 @@ export class Attempt {
   }
 
   /**
-   * Runs a Lua script on control keys. The script can read the attempt's `state`.
+   * Runs a Lua script on control keys. The script can read the ID in `attempt`, and its `state`.
    *
    * @throws AttemptOverError if Redis has lost the attempt, or another one has replaced it.
    */

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { RedisValue } from "ioredis";
 import type { Attempt } from "./attempt.ts";
 import { primaryOf, type RedisClient, KEY_TTL_MS } from "../../redis/client.ts";
 import {
@@ -62,18 +63,24 @@ const LOGGED_KINDS: ReadonlySet<string> = new Set<EventKind>([
 /** Number of lines that the log keeps: all of a run with 100 processes, and a few megabytes at most. */
 const LOG_LINES_MAX = 10_000;
 
+/** A Lua function that appends an event, given the attempt's ID and the event's {@linkcode entryOf}. */
+export const APPEND_FUNCTION = `
+local function append(key, attempt, kind, robot, count, text, body)
+  redis.call('XADD', key, 'MAXLEN', '~', ${EVENTS_MAX}, '*',
+    'kind', kind, 'robot', robot, 'count', count, 'text', text, 'run', attempt, 'body', body)
+end`;
+
 /**
  * Appends events, and their lines to the log unless they are from an earlier attempt, which may have
  * had its own winner. Redis or a proxy could refuse only a part of a pipeline, and a retry would then
  * repeat the other events. KEYS: the events, the log and the run. ARGV: the attempt's ID, if known,
  * and six values for each event.
  */
-const APPEND_SCRIPT = `
+const APPEND_SCRIPT = `${APPEND_FUNCTION}
 local lines = {}
 for i = 2, #ARGV, 6 do
   local kind, robot, count, text, body, isLogged = unpack(ARGV, i, i + 5)
-  redis.call('XADD', KEYS[1], 'MAXLEN', '~', ${EVENTS_MAX}, '*',
-    'kind', kind, 'robot', robot, 'count', count, 'text', text, 'run', ARGV[1], 'body', body)
+  append(KEYS[1], ARGV[1], kind, robot, count, text, body)
   if isLogged == '1' then lines[#lines + 1] = text end
 end
 redis.call('PEXPIRE', KEYS[1], ${KEY_TTL_MS})
@@ -89,6 +96,8 @@ interface EventWording {
   readonly hasWinner: boolean;
 }
 
+type EventOrigin = Pick<Attempt, "id" | "clock"> & Partial<EventWording>;
+
 /**
  * Appends events in order. Their timestamps must come from {@linkcode monotonicNowMs}.
  *
@@ -99,30 +108,32 @@ export async function appendEvents(
   redis: RedisClient,
   keys: RunKeys,
   events: readonly HearsayEvent[],
-  attempt?: Pick<Attempt, "id" | "clock"> & Partial<EventWording>,
+  attempt?: EventOrigin,
 ): Promise<void> {
   if (events.length === 0) return;
   const nowMs = monotonicNowMs();
-  const offsetMs = attempt?.clock.offsetMs;
-  const sentAtMs = offsetMs === undefined ? null : nowMs - offsetMs;
-  const values = events.flatMap((event) => {
-    const { kind, robot, count } = event;
-    const body = Buffer.from(encodeEvent({ ...event, sentAtMs }, nowMs));
-    return [
-      kind,
-      robot,
-      count ?? 1,
-      eventText(event, attempt),
-      body,
-      Number(LOGGED_KINDS.has(kind)),
-    ];
-  });
+  const values = events.flatMap((event) => [
+    ...entryOf(event, attempt, nowMs),
+    Number(LOGGED_KINDS.has(event.kind)),
+  ]);
   await runScript(
     redis,
     APPEND_SCRIPT,
     [keys.events, keys.log, keys.run],
     [attempt?.id ?? "", ...values],
   );
+}
+
+/** Returns the values of an event's stream entry, which must be sent at `nowMs`. */
+export function entryOf(
+  event: HearsayEvent,
+  attempt: EventOrigin | undefined,
+  nowMs: number,
+): RedisValue[] {
+  const offsetMs = attempt?.clock.offsetMs;
+  const sentAtMs = offsetMs === undefined ? null : nowMs - offsetMs;
+  const body = Buffer.from(encodeEvent({ ...event, sentAtMs }, nowMs));
+  return [event.kind, event.robot, event.count ?? 1, eventText(event, attempt), body];
 }
 
 export interface Quarantined {

@@ -4,13 +4,23 @@
  * @module
  */
 import { randomUUID } from "node:crypto";
+import { isDeepStrictEqual } from "node:util";
 import { describeRule } from "../../lib/faults/describe.ts";
 import { decodePlan } from "../../lib/faults/parse_plan.ts";
-import { type FaultPlan, NO_FAULTS } from "../../lib/faults/plan.ts";
+import { type FaultPlan, isProcessRule, isStoreRule, NO_FAULTS } from "../../lib/faults/plan.ts";
 import { type PlanDuration, planDuration } from "../../lib/faults/plan_duration.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { Attempt } from "./attempt.ts";
-import { appendEvents } from "./event_stream.ts";
+import { KEY_TTL_MS } from "../../redis/client.ts";
+import { APPEND_FUNCTION, entryOf } from "./event_stream.ts";
+
+/** The plan and its event are stored together, so that the displays cannot miss or reorder a change. */
+const SET_SCRIPT = `${APPEND_FUNCTION}
+if ARGV[1] ~= '*' and ARGV[1] ~= (redis.call('HGET', KEYS[1], 'version') or '') then return 0 end
+redis.call('HSET', KEYS[1], 'version', ARGV[2], 'plan', ARGV[3], 'inWords', ARGV[4])
+append(KEYS[2], attempt, unpack(ARGV, 5))
+for _, key in ipairs(KEYS) do redis.call('PEXPIRE', key, ${KEY_TTL_MS}) end
+return 1`;
 
 interface StoredFaults {
   readonly version: string | undefined;
@@ -50,14 +60,37 @@ export class FaultStore {
     return (this.#latest = { version, plan });
   }
 
-  /** Activates a plan and emits a `planned` event. Robots pick up the plan within a second. */
-  async set(plan: FaultPlan): Promise<void> {
-    const { redis, keys } = this.#attempt;
+  /**
+   * Activates a plan and emits a `planned` event. Robots pick up the plan within a second.
+   *
+   * @param previous The faults from which the plan was derived. If another client has replaced them
+   *   meanwhile, this method changes nothing and returns `false`.
+   */
+  async set(plan: FaultPlan, previous?: StoredFaults): Promise<boolean> {
+    const attempt = this.#attempt;
     const json = JSON.stringify(plan);
     const inWords = plan.rules.map(describeRule).join("; ");
-    const fields = Object.entries({ version: randomUUID(), plan: json, inWords }).flat();
-    await this.#attempt.write("HSET", keys.faults, ...fields);
-    const event = { kind: "planned", robot: "", reason: json, atMs: monotonicNowMs() } as const;
-    await appendEvents(redis, keys, [event], this.#attempt);
+    const continues =
+      previous?.plan && isDeepStrictEqual(processPartOf(previous.plan), processPartOf(plan));
+    const prefix = (continues && processVersionOf(previous.version)) || randomUUID();
+    const event = { kind: "planned", robot: "", reason: json } as const;
+    const expected = previous ? (previous.version ?? "") : "*";
+    const entry = entryOf(event, attempt, monotonicNowMs());
+    const values = [expected, `${prefix}/${randomUUID()}`, json, inWords, ...entry];
+    return (
+      (await attempt.eval(SET_SCRIPT, [attempt.keys.faults, attempt.keys.events], values)) === 1
+    );
   }
+}
+
+/**
+ * Returns the part of a version that changes only with the rules for processes and the store. Those
+ * have state, such as a robot that is down, which must outlast a change of the network.
+ */
+export function processVersionOf(version: string | undefined): string | undefined {
+  return version?.split("/")[0];
+}
+
+function processPartOf({ seed, rules }: FaultPlan): unknown {
+  return [seed, rules.filter((rule) => isProcessRule(rule) || isStoreRule(rule))];
 }

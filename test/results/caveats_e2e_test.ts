@@ -525,12 +525,13 @@ describe("a real run", () => {
 });
 
 test.for([
-  [10, "passed", "promise-unchecked"],
-  [20, "inconclusive", "promise-untested"],
-  [51, "failed", "broken-promise"],
+  [10, "passed", "promise-unchecked", []],
+  [20, "inconclusive", "promise-untested", []],
+  [51, "failed", "broken-promise", []],
+  [51, "passed", "promise-unchecked", [{ what: "drop all messages", fromMs: 50, toMs: null }]],
 ] as const)(
   "a real run that still misses promised words after %i rounds is %s",
-  ([rounds, status, code]) => {
+  ([rounds, status, code, faultHistory]) => {
     const observed = finishedFacts({
       protocol: { ...RUN_CONFIG.protocol, isObserved: true, spreadsWords: true },
     });
@@ -538,6 +539,7 @@ test.for([
     const facts = withResult(observed, {
       ending: { kind: "measured", reason: "observed" },
       measurements: { ...measurements!, end: { ...measurements!.end, rounds } },
+      faultHistory,
       payloadMessages: 1,
     });
     expect(verdictOf({ ...facts, purpose: undefined })).toMatchObject({

@@ -43,6 +43,7 @@ const MEASUREMENTS = {
 
 const RESULT: RunResult = {
   faults: [],
+  faultHistory: [],
   protocol: formatProtocol(DEFAULT_PROTOCOL),
   topology: "complete",
   network: "the latency of Redis, unlimited bandwidth",
@@ -133,7 +134,18 @@ test("formats the summary of a successful run", () => {
 test.for<[Partial<RunResult>, string]>([
   [{ robotsStarted: 12, robotsRemoved: 1 }, "   robots     12 started · 1 removed"],
   [{ robotsStarted: 9, robotsAbsentAtStart: 1 }, "9 started · 1 had not loaded at time zero"],
-  [{ faults: ["drop 30% of messages"] }, "10 robots · drop 30% of messages · seed 5eed"],
+  [
+    { faultHistory: [{ what: "drop 30% of messages", fromMs: 0, toMs: null }] },
+    "10 robots · drop 30% of messages · seed 5eed",
+  ],
+  [
+    { faultHistory: [{ what: "kill r1", fromMs: 1500, toMs: null }] },
+    "   changes    kill r1 (from 1.5 s)\n   setup      10 robots · seed 5eed",
+  ],
+  [
+    { faultHistory: Array.from({ length: 12 }, () => ({ what: "kill r1", fromMs: 0, toMs: 5 })) },
+    "2 more in the report",
+  ],
   [{ down: ["r2"], restarts: 3 }, "   robots     r2 down · 3 restarts"],
   [{ violationCount: 1, quarantined: 2 }, "   health     1 violation · 2 messages quarantined"],
   [{ protocol: "flood", topology: "ring" }, "   setup      10 robots · flood · ring · seed 5eed"],

@@ -22,7 +22,7 @@ import { BlockWriter } from "../web/block_writer.ts";
 import type { Condition } from "../web/client/robots.ts";
 import type { RunBlock, RunMetadata } from "../web/client/run.ts";
 import { countsMemberRestarts, progressOf } from "./event_progress.ts";
-import { PlanHistory } from "./plan_history.ts";
+import { FaultHistory } from "./fault_history.ts";
 import { wordRanges } from "./word_records.ts";
 import { type CrashSettings, RunCrashes } from "../../robots/redis/run_crashes.ts";
 
@@ -98,14 +98,14 @@ export interface EventRecordingOptions {
   /** Robot names in display order. Robots discovered later are appended. */
   readonly names: readonly string[];
   /** Assignment of robots to groups. Each group is one node. @default no groups */
-  readonly layout?: GroupLayout & CrashSettings & Pick<RunConfig, "chunkBytes">;
+  readonly layout?: GroupLayout & CrashSettings & Pick<RunConfig, "chunkBytes" | "killEveryMs">;
 }
 
 /** Buffers the events of a real run and emits them as time-ordered blocks. */
 export class EventRecording {
   /** Names of all robots seen so far. */
   readonly names: string[];
-  readonly plans: PlanHistory;
+  readonly faults: FaultHistory;
   readonly crashes: RunCrashes;
   readonly #options: EventRecordingOptions;
   #writer = new BlockWriter();
@@ -132,7 +132,7 @@ export class EventRecording {
     this.names = [...options.names];
     this.#slotByName = new Map(this.names.map((name, slot) => [name, slot]));
     this.crashes = new RunCrashes(options.layout ?? { robots: options.names.length });
-    this.plans = new PlanHistory(options.startedAtMs);
+    this.faults = new FaultHistory(options.startedAtMs, options.layout?.killEveryMs);
     this.#robots = this.names.map(() => ({ condition: "down", ...NO_PROGRESS }));
   }
 
@@ -179,20 +179,17 @@ export class EventRecording {
     };
   }
 
-  /** Time from the start of the run until the latest record in a block, in seconds. */
-  get lastRecordS(): number {
-    return this.#lastUs / 1e6;
-  }
-
   /**
-   * Returns the time of the observer's last round, at which the replay should end. The
-   * robots gossip until they hear of the end, but the last picture must show what the observer saw.
+   * Returns the time at which the replay of a finished run ends, once all blocks have been taken.
+   * Robots gossip until they hear of the end. The figures include what they learn meanwhile, but the
+   * last picture of an observed run must show what the observer saw.
    */
-  observedEndMs({ kind }: RunEnding): number | undefined {
+  endMs({ kind }: RunEnding, elapsedMs = 0): number {
     const [previous, last] = this.#observed;
     // If only some rounds are observed, the last one may be long before a stop or a timeout.
     const isRecent = kind !== "failed" && previous?.row.round === (last?.row.round ?? 0) - 1;
-    return kind === "measured" || last?.violation || isRecent ? last?.row.timeMs : undefined;
+    if (last && (kind === "measured" || last.violation || isRecent)) return last.row.timeMs;
+    return Math.max(elapsedMs, Math.ceil(this.#lastUs / 1000));
   }
 
   /** Returns the index that the page gives to a message, if a block has covered it. */
@@ -207,7 +204,7 @@ export class EventRecording {
 
   apply(event: HearsayEvent): void {
     const { kind } = event;
-    if (kind === "planned") return this.plans.apply(event);
+    this.faults.apply(event);
     const update = observedUpdateOf(event);
     if (update && update.row.round > (this.#observed[1]?.row.round ?? -1))
       this.#observed = [this.#observed[1], update];
@@ -331,8 +328,8 @@ export class EventRecording {
   #bufferMessages(event: HearsayEvent, kind: MessageKind): void {
     if (this.#pending.length >= PENDING_RECORDS_MAX) return;
     const { robot, atMs, messageIds, passages, peers, reason } = event;
-    const isPartitioned = this.plans.isPartitionReason(reason ?? "");
-    const loss = isPartitioned ? "cut" : event.cause === "recipient-crashed" ? "down" : "loss";
+    const isDown = event.cause === "recipient-crashed" || event.cause === "robot-down";
+    const loss = this.faults.isPartitionReason(reason ?? "") ? "cut" : isDown ? "down" : "loss";
     for (const [i, id] of (messageIds ?? []).entries()) {
       const passage = passages?.[i];
       const peer = peers?.[(passage?.peer ?? 0) - 1];

@@ -98,15 +98,6 @@ export function playerElements(run: RunKind, noun: "robot" | "node" = "robot"): 
 </section>`);
 }
 
-/** Returns the fault injection controls for a live run. */
-export function controlElements(): Html {
-  return markup(`<div id="fault-controls" role="group" aria-label="Faults">
-<div class="row"><button type="button" id="cut">Partition</button><button type="button" id="kill">Kill a robot</button></div>
-${slider("loss", "Loss", [0, 90, 5])}${slider("duplicate", "Duplication", [0, 90, 5])}${slider("delayMs", "Delay", [0, 100, 5])}
-<p id="command-error" class="failed" role="status"></p>
-</div>`);
-}
-
 /** Returns a labeled slider that displays its value. */
 export function slider(
   id: string,
@@ -135,7 +126,7 @@ export function messageElements(searchable: string): Html {
 <div class="controls">
 <input id="query" type="search" aria-label="Search" placeholder="Search: ${searchable}" aria-describedby="window">
 <button type="button" id="previous">Previous</button><button type="button" id="next">Next</button>
-<select id="show" aria-label="Message filter"><option value="all">all messages</option><option value="lost">dropped messages</option></select>
+<select id="show" aria-label="Message filter"><option value="all">all messages</option><option value="lost">undelivered messages</option></select>
 <select id="clients" aria-label="Clients"><option value="shared">clients in one lane</option><option value="separate">one lane per client</option><option value="hidden">hide clients</option></select>
 <button type="button" id="zoom-in">Zoom in</button><button type="button" id="zoom-out">Zoom out</button><button type="button" id="zoom-reset">Reset zoom</button>
 </div>

@@ -17,6 +17,11 @@ test("prints the current fault plan when no action is given", async () => {
   expect(await output("faults", testRun.run, "show")).toBe("drop 50% of messages from r1\n");
 });
 
+test("lists --kill-every, which 'clear' does not end", async () => {
+  const { run } = await makeRun({ config: { killEveryMs: 2000 } });
+  expect(await output("faults", run, "clear")).toBe("kill a robot every 2 s\n");
+});
+
 test("'set' replaces the fault plan with rules built from its flags", async () => {
   const testRun = await makeRun();
   await testRun.store.faults.set({ rules: [{ kind: "truncate", rate: 1 }] });

@@ -99,6 +99,18 @@ test("never pauses an already paused robot, and resumes robots when the fault pl
   expect(commands).toEqual([]);
 });
 
+test("keeps a robot down if only the faults of the network change", async () => {
+  const crash: Rule = { kind: "crash", everyMs: 300, downMs: 60_000, robots: [R2] };
+  const { commands, store, runFor, runUntil } = await fixture(crash);
+  await runUntil(() => commands.length > 0);
+  await store.faults.set({ rules: [{ kind: "loss", rate: 0.5 }, crash] }, await store.faults.get());
+  await runFor(600);
+  expect(commands.filter(({ command }) => command === "resume")).toEqual([]);
+  await store.faults.set({ rules: [] }, await store.faults.get());
+  await runFor(600);
+  expect(commands.at(-1)).toEqual({ command: "resume", robot: R2 });
+});
+
 test("deletes a robot's share of the secret only if other copies exist", async () => {
   const rule: Rule = { kind: "crash-amnesia", everyMs: 100, downMs: 5000, robots: [R1] };
   const { commands, store, deletedShares, runFor, runUntil } = await fixture(rule);

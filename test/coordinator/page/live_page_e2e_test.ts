@@ -1,5 +1,5 @@
 /** Tests the live page's status messages, reconnection and controls in a browser. */
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 
 import { LiveFeed } from "../../../ui/web/live_feed.ts";
 import { LiveRun } from "../../../coordinator/page/live_run.ts";
@@ -9,6 +9,8 @@ import { openWatched, startChromium } from "../../../tools/chromium.ts";
 import { monotonicNowMs } from "../../../lib/platform/clock.ts";
 import { eventually } from "../../support/eventually.ts";
 import { LONG } from "../../support/runs.ts";
+import { UserError } from "../../../lib/platform/user_error.ts";
+import { expectAccessible } from "../../support/accessibility.ts";
 
 function emptyMetadata(): { endS: number; services: []; faults: [] } {
   return { endS: 0, services: [], faults: [] };
@@ -195,4 +197,94 @@ it("sends one command for a double click and times out an unanswered command", a
     await browser.close();
     await server.close();
   }
+});
+
+/** Serves a run whose only robot keeps reporting, and opens its page. */
+async function openReportingRun(execute: (command: unknown) => Promise<void> = async () => {}) {
+  const feed = new LiveFeed();
+  const startedAtMs = monotonicNowMs() - 10_000;
+  const options = { feed, title: "a run", names: ["a"], startedAtMs, metadata: emptyMetadata };
+  const live = new LiveRun(options);
+  live.onEvent({ kind: "started", robot: "a", atMs: startedAtMs });
+  const timer = setInterval(() => live.onEvent({ kind: "ticked", robot: "a" }), 100);
+  const server = await serveRun({ live, feed, port: 0, host: "127.0.0.1", execute });
+  const browser = await startChromium();
+  onTestFinished(async () => {
+    clearInterval(timer);
+    live.end("over");
+    await browser.close();
+    await server.close();
+  });
+  const { page } = await openWatched(browser);
+  await page.goto(server.url);
+  const waitForText = (selector: string, text: RegExp) =>
+    eventually(async () => text.test((await page.textContent(selector))!));
+  await waitForText("#status", /^Live$/);
+  const lagS = () =>
+    page.evaluate<number>(
+      "axis.getAttribute('aria-valuemax') - axis.getAttribute('aria-valuenow')",
+    );
+  return { feed, live, page, waitForText, lagS };
+}
+
+it("says how far it is behind after a pause or a step back, until the user catches up", async () => {
+  const { page, waitForText, lagS } = await openReportingRun();
+  const pause = async () => {
+    await page.click("#play");
+    await waitForText("#status", /^[2-9] s behind$/);
+    await page.click("#play");
+  };
+  for (const leave of [pause, () => page.press("#axis", "Home")]) {
+    expect(await page.isVisible("#catch-up")).toBe(false);
+    await leave();
+    await waitForText("#status", /^\d+ s behind$/);
+    // Playback must stay behind while further blocks arrive.
+    const endS = async () => Number(await page.getAttribute("#axis", "aria-valuemax"));
+    const laterS = (await endS()) + 0.5;
+    await eventually(async () => (await endS()) > laterS);
+    const statedS = parseInt((await page.textContent("#status"))!);
+    expect(Math.abs(statedS - (await lagS()))).toBeLessThan(2);
+    await expectAccessible(page);
+    await page.press("#catch-up", "Enter");
+    await waitForText("#status", /^Live$/);
+    expect(await lagS()).toBeLessThanOrEqual(1);
+    expect(await page.evaluate("document.activeElement.id")).toBe("play");
+  }
+});
+
+it("admits that the server is silent, and catches up by itself afterward", async () => {
+  const { feed, waitForText, lagS } = await openReportingRun();
+  const publish = vi.spyOn(feed, "publish").mockImplementation(() => {});
+  await waitForText("#status", /^[3-9] s behind. Waiting for the server…$/);
+  publish.mockRestore();
+  await waitForText("#status", /^Live$/);
+  expect(await lagS()).toBeLessThanOrEqual(1);
+});
+
+it("shows the server's values on the sliders, also after it has refused one", async () => {
+  const commands: unknown[] = [];
+  const { live, page, waitForText } = await openReportingRun(async (command) => {
+    commands.push(command);
+    throw new UserError("Redis is not responding");
+  });
+  const rules = [
+    { kind: "loss", rate: 0.002 },
+    { kind: "duplicate", rate: 0.07, copies: 3 },
+    { kind: "delay", delayMs: 300 },
+  ];
+  live.onEvent({ kind: "planned", robot: "", reason: JSON.stringify({ rules }) });
+  await waitForText("#loss-shown", /^0.2%$/);
+  const sliders = () =>
+    page.evaluate("[loss, duplicate, delayMs].map((e) => [e.value, e.ariaValueText])");
+  const stored = [
+    ["1", "0.2%"],
+    ["7", "7%"],
+    ["300", "300 ms"],
+  ];
+  expect(await sliders()).toEqual(stored);
+  await page.fill("#loss", "50");
+  await waitForText("#command-error", /Redis is not responding/);
+  await waitForText("#loss-shown", /^0.2%$/);
+  expect([commands, await sliders()]).toEqual([[{ kind: "loss", value: 0.5 }], stored]);
+  expect(await page.innerText("#fault-controls")).toMatch(/Kill a\n[^]*restarts after 30 s/);
 });

@@ -127,6 +127,49 @@ test("waits for the coordinator's verdict, and shows its caveats", async () => {
   await follower.close();
 });
 
+test("ends a finished run at its stored duration and totals, however old it is", async () => {
+  const { store, events, follow, wait, published } = await setUp();
+  await store.start();
+  await store.end({ cause: "stopped", reason: "stopped by the test" });
+  const totals = {
+    elapsedMs: 1570,
+    messages: { sent: 900, lost: 9 },
+    restarts: 1,
+    faultHistory: [{ what: "kill r1", fromMs: 500, toMs: 700 }],
+  };
+  await wait(200);
+  const follower = await follow();
+  events.push({ ...SENT, atMs: store.startedAtMs! + 1000 });
+  await wait(70);
+  await store.redis.hset(store.keys.run, { reported: 1, totals: JSON.stringify(totals) });
+  await wait(3);
+  await follower.close();
+  expect(published("silence")).toEqual(["ended"]);
+  expect(published("block")).toMatchObject([
+    { untilS: expect.closeTo(1.57), figures: { sent: 900, lost: 9, restarts: 1 } },
+  ]);
+  expect(published("metadata").at(-1)).toMatchObject({
+    faults: ["kill r1 (from 500 ms until 700 ms)"],
+  });
+});
+
+test("shows the stored plan, and since when it counts, if Redis has trimmed the events", async () => {
+  const { store, events, follow, wait, close, published } = await setUp();
+  await store.start();
+  await store.faults.set({ rules: [{ kind: "loss", rate: 0.3 }] });
+  await wait(100);
+  events.push({ ...SENT, atMs: store.startedAtMs! + 4000 });
+  const follower = await follow();
+  await wait(10);
+  await close(follower);
+  expect(published("metadata").at(-1)).toMatchObject({
+    faults: ["drop 30% of messages"],
+    network: { loss: 0.3 },
+    metadata: { knownFromS: expect.closeTo(4, 1) },
+  });
+  expect(published("block").at(-1)).toMatchObject({ figures: { sinceS: expect.closeTo(4, 1) } });
+});
+
 test("gives a verdict of its own if no coordinator has stored one within 10 s", async () => {
   const { store, follow, wait, published } = await setUp();
   await store.end({ cause: "stopped", reason: "stopped by the test" });

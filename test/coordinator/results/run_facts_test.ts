@@ -103,7 +103,7 @@ test("sets the winner fields to null when no robot won", () => {
 
 test("returns exactly the documented fields", () => {
   const names =
-    "run seed faults robots robotsAbsentAtStart startupMs robotsStarted robotsComplete down hosts ending violationCount host file copy bytes sha256 elapsedMs convergedMs measurements overload messages protocol topology network diedOut hasStopped payloadMessages ticks restarts violations quarantined claims attempts lostAttempts";
+    "run seed faults faultHistory robots robotsAbsentAtStart startupMs robotsStarted robotsComplete down hosts ending violationCount host file copy bytes sha256 elapsedMs convergedMs measurements overload messages protocol topology network diedOut hasStopped payloadMessages ticks restarts violations quarantined claims attempts lostAttempts";
   expect(Object.keys(resultOf(finished([]))).sort()).toEqual(names.split(" ").sort());
   expect(Object.keys(resultOf(finished([])).messages).sort()).toEqual(
     [

@@ -125,6 +125,27 @@ describe("frame", () => {
     expect(text).toContain("word 3 is other");
   });
 
+  test("lists the rules in effect first, and marks one that was removed", () => {
+    const planned = (rate: number) =>
+      ({
+        kind: "planned",
+        robot: "",
+        reason: JSON.stringify({ rules: [{ kind: "loss", rate }] }),
+      }) as const;
+    const lost = {
+      kind: "lost",
+      robot: "r1",
+      cause: "injected",
+      reason: "drop 10% of messages",
+    } as const;
+    const text = draw(viewOf({ known: [1], events: [planned(0.1), lost, planned(0.5)] })).join(
+      "\n",
+    );
+    expect(text).toMatch(
+      /0 times +drop 50% of messages\n +1 time +drop 10% of messages \(removed\)/,
+    );
+  });
+
   test("summarizes the fault rules that do not fit on the screen", () => {
     const rules = Array.from({ length: 6 }, (_, i) => `rule ${i}`);
     const text = draw(viewOf({ known: [1], rules })).join("\n");

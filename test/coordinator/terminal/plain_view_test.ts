@@ -198,3 +198,19 @@ test.for([
     expect(lines().slice(1)).toEqual(expected);
   },
 );
+
+test("prints the faults whenever they change during the run", () => {
+  const { view, lines } = setUp();
+  const planned = (sinceMs: number, rules: object[]): HearsayEvent => ({
+    kind: "planned",
+    robot: "",
+    reason: JSON.stringify({ rules }),
+    atMs: STARTED_AT_MS + sinceMs,
+  });
+  const events = [planned(-5, []), planned(200, [{ kind: "loss", rate: 0.5 }]), planned(400, [])];
+  view.update(viewOf({ known: [1] }), events);
+  expect(lines().filter((line) => line.includes("faults"))).toEqual([
+    "   0.2 s  faults: drop 50% of messages",
+    "   0.4 s  faults: none",
+  ]);
+});

@@ -50,6 +50,7 @@ export function viewOf(options: ViewOptions): RunView & { tally: RunTally } {
     tally.apply(merged(`r${i + 1}`, words, total, { host: hosts?.[i] ?? "vm" }));
     if (words === total) tally.apply(measured(`r${i + 1}`, { 0: { complete: 1 } }));
   });
+  for (const rule of rules) tally.rules.set(rule, true);
   for (const event of events) tally.apply(event);
   return {
     config: {
@@ -62,7 +63,6 @@ export function viewOf(options: ViewOptions): RunView & { tally: RunTally } {
     tally,
     startedAtMs: STARTED_AT_MS,
     slots: known.map((_, i) => robotId(`r${i + 1}`)),
-    rules,
     backlogs: new Map(Object.entries(backlogs)),
     state: "state" in options ? options.state : "running",
   };

@@ -29,6 +29,7 @@ import {
   LARGE_SECRET,
   makeProcess,
 } from "./fixture.ts";
+import { GroupMembers } from "../../../robots/process/group_members.ts";
 
 const POLL_MS = 250;
 const LOSSY: FaultPlan = { rules: [{ kind: "tick-loss", rate: 1 }] };
@@ -217,6 +218,21 @@ describe("following the run", () => {
     group.tick();
     expect(sent).toEqual([]);
     expect(logs).toMatchObject([{ event: "plan-refused", version: "edited" }]);
+  });
+
+  test("keeps a late robot waiting if only the faults of the network change", async () => {
+    const { store, start, poll } = await setUp();
+    const setFaults = vi.spyOn(GroupMembers.prototype, "setFaults");
+    await start();
+    const late = { kind: "late-start", delayMs: 60_000 } as const;
+    for (const rules of [[late], [{ kind: "loss", rate: 1 } as const, late], [late], []]) {
+      await store.faults.set({ rules }, await store.faults.get());
+      await poll(2);
+    }
+    expect(setFaults.mock.calls.map(([faults]) => faults?.options.plan.rules)).toEqual([
+      [late],
+      undefined,
+    ]);
   });
 
   test("counts complete robots for --wait-for-all until they are killed", async () => {

@@ -196,9 +196,9 @@ it.each([
   ["measured", [0, 200], 20_000],
   ["timed-out", [0, 1, 2], 200],
   ["stopped", [0, 1, 2], 200],
-  ["timed-out", [0], undefined],
-  ["stopped", [0, 200], undefined],
-  ["failed", [0, 1, 2], undefined],
+  ["timed-out", [0], 30_000],
+  ["stopped", [0, 200], 30_000],
+  ["failed", [0, 1, 2], 30_000],
 ] as const)(
   "ends the replay of a run that is %s after rounds %j at %s ms",
   (kind, rounds, endMs) => {
@@ -207,6 +207,6 @@ it.each([
       const row = { round, timeMs: 100 * round, robotsUp: 2, missingReports: 0, values: {} };
       recording.apply(observedEvent({ row, names: [], notes: [] }, 0));
     }
-    expect(recording.observedEndMs({ kind, reason: "" })).toBe(endMs);
+    expect(recording.endMs({ kind, reason: "" }, 30_000)).toBe(endMs);
   },
 );

@@ -21,6 +21,15 @@ function body(): string {
 }
 
 describe("RunData", () => {
+  it("leaves the messages after the end out of the last bar of its activity", () => {
+    const writer = new BlockWriter();
+    for (const [id, atUs] of [1, 600_000, 1_000_000, 1_000_001, 1_200_000].entries())
+      writer.message(atUs, "sent", `${id}`, { src: "r1", dest: "r2", body });
+    const run = new RunData(METADATA);
+    run.add(writer.take());
+    expect([...run.messages.activity(1, 2)]).toEqual([1, 2]);
+  });
+
   it("returns each robot's state and word count at any point in time", async () => {
     const change = fc.record({
       stepUs: fc.nat(100_000),

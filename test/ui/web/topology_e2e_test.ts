@@ -157,3 +157,10 @@ it("reports only counts if a small simulation sends too many messages", LONG, as
   expect(await page.textContent("main")).toContain("records only counts");
   expect(await page.textContent("#setup")).toContain("not recorded individually");
 });
+
+it("counts a corrupted message that its receiver rejects apart from the dropped ones", async () => {
+  const page = await simulated(..."--protocol flood --robots 3 --corrupt 1".split(" "));
+  expect(await page.textContent("#window")).toContain(
+    "2 messages (2 flood), 0 dropped, 2 rejected",
+  );
+});

@@ -50,22 +50,17 @@ export function showSlider(id: string, value: number, unit: string): void {
   find(`#${id}-shown`).textContent = `${value}${unit}`;
 }
 
-export function showNetwork(network: FaultSliderValues): void {
-  for (const [name, unit, scale] of SLIDERS) {
-    showSlider(name, Math.round(network[name] * scale), unit);
-  }
-}
-
 /**
  * Binds the fault controls so that each user action sends a command to the server.
  *
  * @param currentRun Returns the latest state of the run.
+ * @returns A function that shows the server's values on the sliders.
  */
 export function bindFaultControls(
   player: RunPlayer,
   currentRun: () => RunData | undefined,
   address: string,
-): void {
+): (network: FaultSliderValues) => void {
   /** Sends a command and resolves to whether the server accepted it. */
   const send = async (command: object): Promise<boolean> => {
     const headers = { "Content-Type": "application/json" };
@@ -83,19 +78,17 @@ export function bindFaultControls(
     const run = currentRun();
     return run?.robots.at(robot, run.endS).condition === "down";
   };
+  /** Returns the index of the robot that the kill button names. */
+  const target = (): number =>
+    player.selected ??
+    currentRun()?.metadata.crashes?.findIndex(({ survivors }) => survivors > 0) ??
+    0;
   const stateNow = (): Parameters<typeof labelButtons>[0] => {
     const run = currentRun();
-    const { selected } = player;
     const endS = run?.endS ?? 0;
     const isPartitioned =
       run?.metadata.faults.some(({ fromS, toS }) => fromS <= endS && endS < toS) ?? false;
-    const isDown = selected !== undefined && isDownNow(selected);
-    const unselected = run?.metadata.groupSizes === undefined ? undefined : "a group";
-    return {
-      isPartitioned,
-      isDown,
-      robot: selected === undefined ? unselected : run?.metadata.nodes[selected],
-    };
+    return { isPartitioned, isDown: isDownNow(target()), robot: run?.metadata.nodes[target()] };
   };
   player.playhead.onChange(() => labelButtons(stateNow()));
   /** Registers a click handler that ignores further clicks until the command takes effect. */
@@ -129,22 +122,65 @@ export function bindFaultControls(
     };
   });
   onClick("#kill", () => {
-    const survivor = currentRun()?.metadata.crashes?.findIndex(({ survivors }) => survivors > 0);
-    const slot = (player.selected ??= survivor ?? 0);
+    const slot = (player.selected = target());
     const { isDown, robot } = stateNow();
     const command = { kind: isDown ? "revive" : "kill", robot };
     return { command, isApplied: () => isDownNow(slot) !== isDown };
   });
   for (const button of document.querySelectorAll("#start, #end, #again"))
     onClick(`#${button.id}`, () => ({ command: { kind: button.id }, isApplied: () => false }));
-  for (const [id, unit] of SLIDERS) {
-    const slider = find(`#${id}`, HTMLInputElement);
-    slider.addEventListener("input", () => showSlider(id, Number(slider.value), unit));
-    slider.addEventListener("change", () => {
-      const set = SLIDERS.map(([name, , scale]) => {
-        return [name, Number(find(`#${name}`, HTMLInputElement).value) / scale];
-      });
-      void send({ kind: "network", ...Object.fromEntries(set) });
+  const sliders = SLIDERS.map((each) => bindSlider(each, send));
+  return (network) => {
+    for (const show of sliders) show(network);
+  };
+}
+
+/**
+ * Binds a slider that shows the server's value, except while the user's choice is on its way.
+ * Returns a function that takes the server's values.
+ */
+function bindSlider(
+  [name, unit, scale]: (typeof SLIDERS)[number],
+  send: (command: object) => Promise<boolean>,
+): (network: FaultSliderValues) => void {
+  const slider = find(`#${name}`, HTMLInputElement);
+  let stored = 0;
+  let chosen: number | undefined;
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  let sending = Promise.resolve();
+  let changes = 0;
+  const show = (value: number | undefined): void => {
+    clearTimeout(timer);
+    chosen = value;
+    const shown = chosen ?? stored;
+    // The options allow more than the slider's range and steps. A fault must never look like 0.
+    slider.max = String(Math.max(Number(slider.max), Math.ceil(shown)));
+    showSlider(name, shown, unit);
+    slider.value = String(Math.ceil(shown));
+    slider.ariaValueText = `${shown}${unit}`;
+  };
+  const releaseAfter = (delayMs: number): void => {
+    clearTimeout(timer);
+    timer = setTimeout(() => show(undefined), delayMs);
+  };
+  slider.addEventListener("input", () => show(slider.valueAsNumber));
+  // A drag that returns to its start causes no `change` event.
+  slider.addEventListener("pointerup", () => releaseAfter(EFFECT_TIMEOUT_MS));
+  slider.addEventListener("change", () => {
+    const value = slider.valueAsNumber;
+    const change = ++changes;
+    show(value);
+    // Requests in parallel could overtake each other. Of those that wait, only the last matters.
+    sending = sending.then(async () => {
+      if (change < changes) return;
+      const isAccepted = await send({ kind: name, value: value / scale });
+      if (change < changes || chosen !== value) return;
+      releaseAfter(isAccepted && stored !== value ? EFFECT_TIMEOUT_MS : 0);
     });
-  }
+  });
+  return (network) => {
+    // Scaling can add a rounding error, as in 7.000000000000001%.
+    stored = Number((network[name] * scale).toPrecision(12));
+    if (chosen === undefined || chosen === stored) show(undefined);
+  };
 }

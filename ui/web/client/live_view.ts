@@ -3,41 +3,46 @@
  *
  * @module
  */
-import { pluralize, formatThousands } from "../../../lib/format.ts";
-import { find } from "./dom.ts";
+import { formatDuration, formatThousands, pluralize } from "../../../lib/format.ts";
+import { element, find } from "./dom.ts";
 import { type MessageView, showMessages } from "./message_view.ts";
-import { bindFaultControls, type FaultSliderValues, showNetwork } from "./fault_controls.ts";
-import { formatCountsByName } from "./messages.ts";
+import { bindFaultControls, type FaultSliderValues } from "./fault_controls.ts";
+import { formatCountsByName, formatOtherCounts } from "./messages.ts";
 import { RunPlayer } from "./player.ts";
-import { describeSetup, RunData, type RunBlock, type RunMetadata } from "./run.ts";
+import {
+  describeSetup,
+  RunData,
+  type RunBlock,
+  type RunMetadata,
+  type MessageTotals,
+} from "./run.ts";
 import { subscribeToEvents, showStatus } from "./server_events.ts";
 
 interface TimedBlock {
   readonly untilS: number;
   readonly block: RunBlock;
   /** Totals since the start of the run. */
-  readonly figures: {
-    readonly sent: number;
-    readonly sentByName?: readonly (readonly [name: string, count: number])[];
-    readonly lost: number;
-    readonly unreachable?: number;
+  readonly figures: MessageTotals & {
+    readonly unreachable: number;
     readonly restarts: number;
     /** Number of robots that have not started. */
     readonly missing: number;
+    /** The time from which the totals count instead, if Redis has trimmed the earlier events. */
+    readonly sinceS?: number;
   };
 }
 
-/**
- * Seconds of data to buffer before playing. The server sends data every 100 ms, so this is enough
- * to avoid stalls.
- */
-const BUFFER_S = 0.3;
-
-/** Playback is considered live if it is within this many seconds of the latest event. */
-const FOLLOW_THRESHOLD_S = 1;
-
 /** How often to refresh the message diagram and the message list. */
 const LIST_REFRESH_S = 1;
+
+/** How often to check the page's lag, which grows even if nothing arrives. */
+const STATUS_REFRESH_MS = 250;
+
+/** The page is not live if the data that it has received is later than usual by this much. */
+const DELAY_S_MAX = 2;
+
+/** The drift between the server's clock and the browser's that each block may make up for. */
+const DRIFT_S = 0.0001;
 
 export interface LiveView {
   readonly player: RunPlayer;
@@ -68,20 +73,37 @@ export function startLiveView(
     if (messages === undefined) messages = showMessages(playhead, run);
     else messages.show(run);
   };
-  const applyBlock = ({ untilS, block }: TimedBlock): void => {
-    run?.add(block);
-    if (run !== undefined) run.endS = untilS;
+  const applyBlock = ({ untilS, block, figures }: TimedBlock): void => {
+    if (run === undefined) return;
+    run.add(block);
+    run.endS = untilS;
+    run.traffic = figures.sinceS === undefined ? figures : undefined;
   };
-  const figures = document.querySelector("#figures");
-  const controls = document.querySelector<HTMLElement>("#fault-controls");
-  if (controls !== null) {
-    bindFaultControls(player, () => run, `commands${location.search}`);
-  }
+  const hasControls = document.querySelector("#fault-controls") !== null;
+  const showNetwork = hasControls
+    ? bindFaultControls(player, () => run, `commands${location.search}`)
+    : undefined;
+  const catchUp = (): void => {
+    player.resetSpeed();
+    playhead.catchUp();
+  };
+  const catchUpButton = element("button", "Catch up");
+  catchUpButton.id = "catch-up";
+  catchUpButton.hidden = true;
+  catchUpButton.addEventListener("click", () => {
+    catchUp();
+    // The button is about to disappear, and must not take the focus with it.
+    find("#play").focus({ preventScroll: true });
+  });
+  find("#status").after(" ", catchUpButton);
   /** Description of how the run ended, once it has. */
   let outcome: string | undefined;
   let isPaused = false;
   let isWaiting = false;
   let silence = "none";
+  let connection: "loading" | "current" | "lost" = "lost";
+  /** The browser's time at which the run's clock was at 0, going by the block that came fastest. */
+  let zeroS = Infinity;
   const onMetadata = (data: string): void => {
     const {
       title,
@@ -90,6 +112,7 @@ export function startLiveView(
       isPaused: isPausedNow,
       isWaiting: isWaitingNow,
       network,
+      faults,
     } = JSON.parse(data) as {
       title: string;
       metadata: RunMetadata;
@@ -97,6 +120,7 @@ export function startLiveView(
       isPaused: boolean;
       isWaiting: boolean;
       network: FaultSliderValues;
+      faults: readonly string[];
     };
     // Metadata that follows the outcome, or needs other markup, belongs to the next run. Reloading
     // resets every view.
@@ -105,15 +129,18 @@ export function startLiveView(
       disconnect();
       return location.reload();
     }
-    if (controls !== null) showNetwork(network);
+    showNetwork?.(network);
+    const faultsText = `Faults: ${faults.join("; ") || "none"}.`;
+    document.querySelector("#faults-in-effect")?.replaceChildren(faultsText);
     find("#title").textContent = title;
     document.querySelector("#setup")?.replaceChildren(describeSetup(metadata));
-    if (isFresh) blocks = [];
     // The run's clock starts over when the pause ends, and at time zero.
-    if (isWaiting && isFresh) {
+    const hasRestarted = isWaiting && isFresh;
+    if (isFresh) {
+      blocks = [];
+      zeroS = Infinity;
       listedS = 0;
       silence = "none";
-      isSeekPending = true;
     }
     isPaused = isPausedNow;
     isWaiting = isWaitingNow;
@@ -122,6 +149,7 @@ export function startLiveView(
     const { knownFromS = 0 } = metadata;
     const remark = knownFromS > 0 ? `history before ${knownFromS.toFixed(0)} s was discarded` : "";
     player.show([{ name: "", run, remark }]);
+    if (hasRestarted) catchUp();
     listMessages();
     updateStatus();
   };
@@ -129,60 +157,54 @@ export function startLiveView(
     const block = JSON.parse(data) as TimedBlock;
     blocks.push(block);
     applyBlock(block);
-    const { sent, sentByName, lost, unreachable, restarts, missing } = block.figures;
-    const outage = unreachable ? `, ${formatThousands(unreachable)} not confirmed by Redis` : "";
-    const names = sentByName ? ` (${formatCountsByName(sentByName)})` : "";
-    const notStarted = missing > 0 ? `, ${pluralize(missing, "robot")} not started` : "";
+    zeroS = Math.min(zeroS + DRIFT_S, performance.now() / 1000 - block.untilS);
     // Hide the totals until the first message is sent.
-    if (figures !== null && sent > 0)
-      figures.textContent = `${pluralize(sent, "message")} sent${names}, ${formatThousands(lost)} lost${outage}, ${pluralize(restarts, "restart")}${notStarted}`;
+    if (block.figures.sent > 0)
+      document.querySelector("#figures")?.replaceChildren(describeFigures(block));
     player.refresh();
+    playhead.follow();
     if (block.untilS > listedS + LIST_REFRESH_S) listMessages();
+  };
+  const statusNow = (): [text: string, isError: boolean] => {
+    const nowS = performance.now() / 1000 - zeroS;
+    const lag = formatDuration(1000 * Math.round(Math.max(nowS, playhead.endS) - playhead.atS));
+    if (outcome !== undefined) return [outcome, false];
+    if (connection === "loading") return ["Loading…", false];
+    if (silence === "ended") return ["The run has ended. Waiting for its result…", false];
+    if (isPaused) return ["Paused", false];
+    if (isWaiting) return ["Waiting for the robots to load…", false];
+    if (nowS - playhead.endS > DELAY_S_MAX) return [`${lag} behind. Waiting for the server…`, true];
+    if (playhead.isBehind) return [`${lag} behind`, false];
+    if (silence === "none") return [liveStatus, false];
+    if (silence === "ticks-paused") return ["The tick queues are paused", false];
+    if (run?.robots.upAt(run.endS) === 0) return ["Waiting for the first robot…", false];
+    return ["No recent reports. This view may be stale.", true];
   };
   const updateStatus = (): void => {
     document.querySelector("#pause")?.toggleAttribute("hidden", !isPaused || outcome !== undefined);
-    if (outcome !== undefined) showStatus(outcome, false);
-    else if (isPaused) showStatus("Paused", false);
-    else if (isWaiting) showStatus("Waiting for the robots to load…", false);
-    else if (silence === "none") showStatus(liveStatus, false);
-    else if (silence === "ticks-paused") showStatus("The tick queues are paused", false);
-    else if (run?.robots.upAt(run.endS) === 0) showStatus("Waiting for the first robot…", false);
-    else showStatus("No recent reports. This view may be stale.", true);
-    updateStaleness();
-  };
-  /** Keeps the headings from presenting old data as current. */
-  const updateStaleness = (): void => {
-    player.isStale = find("#status").classList.contains("failed");
+    catchUpButton.hidden = !playhead.isBehind;
+    if (connection !== "lost" || outcome !== undefined) showStatus(...statusNow());
+    // The headings must not present old data as current.
+    const isStale = find("#status").classList.contains("failed");
+    const isCurrent = !isStale && outcome === undefined;
+    const title = isCurrent ? "In Redis now" : "In Redis when last read";
+    document.querySelector("#redis-title")?.replaceChildren(title);
+    if (isStale === player.isStale) return;
+    player.isStale = isStale;
     player.refresh();
-    const isCurrent = !player.isStale && outcome === undefined;
-    const title = document.querySelector("#redis-title");
-    if (title !== null) title.textContent = isCurrent ? "In Redis now" : "In Redis when last read";
   };
-  let isFollowing = true;
-  /** Whether to jump to the live position once the buffer is filled. */
-  let isSeekPending = false;
-  const follow = (): void => {
-    if (!isSeekPending || playhead.endS - playhead.startS < BUFFER_S) return;
-    isSeekPending = false;
-    playhead.seek(playhead.endS - BUFFER_S);
-    player.play();
-  };
+  const statusTimer = setInterval(updateStatus, STATUS_REFRESH_MS);
   const disconnect = subscribeToEvents({
     open: () => {
-      // If the user has rewound, keep that position across reconnects.
-      const isAtEnd = playhead.endS - playhead.atS < FOLLOW_THRESHOLD_S;
-      isFollowing = run === undefined || (playhead.isPlaying && isAtEnd);
-      if (controls !== null) find("#command-error").textContent = "";
+      connection = "loading";
+      document.querySelector("#command-error")?.replaceChildren();
       updateStatus();
     },
     metadata: onMetadata,
-    block: (data) => {
-      onBlock(data);
-      follow();
-    },
+    block: onBlock,
     present: () => {
-      isSeekPending = isFollowing;
-      follow();
+      connection = "current";
+      updateStatus();
     },
     silence: (data) => {
       silence = JSON.parse(data) as string;
@@ -191,13 +213,12 @@ export function startLiveView(
     over: (data) => {
       outcome = JSON.parse(data) as string;
       if (document.querySelector("#again") === null) disconnect();
-      playhead.isLive = false;
+      clearInterval(statusTimer);
+      playhead.endLive();
       disable("#fault-controls :is(button, input), #end");
       run?.messages.end(run.endS, run.metadata.isReported);
       updateStatus();
       player.refresh();
-      // A viewer who arrives after the end sees the result first.
-      if (!playhead.isPlaying && !playhead.isPaused) playhead.seek(playhead.endS);
       listMessages();
     },
     shutdown: () => {
@@ -207,11 +228,26 @@ export function startLiveView(
     },
     ...handlers,
     error: (data) => {
-      updateStaleness();
+      connection = "lost";
+      updateStatus();
       handlers["error"]?.(data);
     },
   });
   return { player, currentRun: () => run };
+}
+
+function describeFigures({ figures }: TimedBlock): string {
+  const { sent, sentByName, lost, corrupted, rejected, unreachable, restarts, missing, sinceS } =
+    figures;
+  return [
+    sinceS !== undefined && `Since ${formatDuration(1000 * sinceS)}: `,
+    `${pluralize(sent, "message")} sent${formatCountsByName(sentByName)}, ${formatThousands(lost)} lost`,
+    formatOtherCounts({ corrupted, rejected, "not confirmed by Redis": unreachable }),
+    `, ${pluralize(restarts, "restart")}`,
+    missing > 0 && `, ${pluralize(missing, "robot")} not started`,
+  ]
+    .filter(Boolean)
+    .join("");
 }
 
 /** Disables controls. Hiding them instead would change the layout. */

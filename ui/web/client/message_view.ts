@@ -16,9 +16,9 @@ import {
 import { pluralize, formatThousands } from "../../../lib/format.ts";
 import { find, jsonNodes } from "./dom.ts";
 import { describeDelivery, listDeliveries, search, stepThrough } from "./message_search.ts";
-import { formatCountsByName, type Messages } from "./messages.ts";
+import { formatCountsByName, formatOtherCounts } from "./messages.ts";
 import type { Playhead } from "./playhead.ts";
-import { hasNamedMessages, type RunData } from "./run.ts";
+import { hasNamedMessages, type RunData, type MessageTotals } from "./run.ts";
 import { createStage } from "./stage.ts";
 import { formatSeconds, View } from "./view.ts";
 
@@ -86,15 +86,12 @@ export function showMessages(
   const updateList = (): void => {
     const { messages } = diagram;
     const inView = deliveriesWithin(diagram, view.fromS, view.toS);
-    const lost = inView.filter((delivery) => messages.deliveries.isLost(delivery)).length;
-    // Count a duplicated message only once.
-    const sent = new Set(inView.map((delivery) => messages.deliveries.messages[delivery]!));
-    const names =
-      hasNamedMessages(run.metadata) && sent.size > 0 ? ` (${countByName(messages, sent)})` : "";
+    const { sent, sentByName, lost, corrupted, rejected } =
+      (view.isZoomedOut && run.traffic) || countTraffic(run, inView);
     const found = diagram.found?.reduce((sum, each) => sum + each, 0);
     find("#window").textContent = [
       `${formatSeconds(view.fromS, view.widthS)} s to ${formatSeconds(view.toS, view.widthS)} s of ${run.endS.toFixed(3)} s`,
-      `${pluralize(sent.size, "message")}${names}, ${formatThousands(lost)} dropped`,
+      `${pluralize(sent, "message")}${formatCountsByName(sentByName)}, ${formatThousands(lost)} dropped${formatOtherCounts({ corrupted, rejected })}`,
       ...(found === undefined ? [] : [`${found} matching in the entire run`]),
     ].join("; ");
     listDeliveries(messages, applyFilters(inView), select);
@@ -138,7 +135,18 @@ export function showMessages(
   };
 }
 
-function countByName(messages: Messages, indexes: Iterable<number>): string {
-  const byName = Map.groupBy(indexes, (message) => messages.typeOf(message));
-  return formatCountsByName(Array.from(byName, ([name, { length }]) => [name, length]));
+/** Counts the recorded messages in the classes that a run's totals have. */
+function countTraffic({ messages, metadata }: RunData, indexes: readonly number[]): MessageTotals {
+  const { deliveries } = messages;
+  // Count a duplicated message only once.
+  const sent = new Set(indexes.map((delivery) => deliveries.messages[delivery]!));
+  const failures = { lost: 0, corrupted: 0, rejected: 0 };
+  for (const delivery of indexes) {
+    if (!deliveries.isLost(delivery)) continue;
+    const { outcome } = deliveries.at(delivery);
+    failures[outcome === "corrupted" ? outcome : outcome === "refused" ? "rejected" : "lost"] += 1;
+  }
+  const byName = Map.groupBy(hasNamedMessages(metadata) ? sent : [], (id) => messages.typeOf(id));
+  const sentByName = Object.fromEntries(Array.from(byName, ([name, { length }]) => [name, length]));
+  return { sent: sent.size, sentByName, ...failures };
 }

@@ -97,11 +97,12 @@ export class Messages {
     this.#copies.clear();
   }
 
-  /** Returns a histogram of send times with `count` equal buckets. */
+  /** Returns a histogram of the send times up to `endS`, with `count` equal buckets. */
   activity(endS: number, count: number): Float64Array {
     const sent = new Float64Array(count);
     for (const atS of this.sentS) {
-      sent[Math.min(count - 1, Math.floor((atS / endS) * count))]! += 1;
+      // Robots keep sending for a moment after an observer's last round.
+      if (atS <= endS) sent[Math.min(count - 1, Math.floor((atS / endS) * count))]! += 1;
     }
     return sent;
   }
@@ -147,12 +148,17 @@ export class Messages {
   }
 }
 
-/** Formats the number of messages with each name, such as `30 rumor, 12 useful`. */
-export function formatCountsByName(
-  counts: readonly (readonly [name: string, count: number])[],
-): string {
-  return counts
-    .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, count]) => `${formatThousands(count)} ${name}`)
-    .join(", ");
+/** Formats the number of messages with each name, if they have any: ` (30 rumor, 12 useful)`. */
+export function formatCountsByName(counts: Readonly<Record<string, number>> = {}): string {
+  const parts = Object.entries(counts)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, count]) => `${formatThousands(count)} ${name}`);
+  return parts.length > 0 ? ` (${parts.join(", ")})` : "";
+}
+
+/** Formats the counts that are not zero, each after a comma: `, 8 corrupted, 2 rejected`. */
+export function formatOtherCounts(counts: Readonly<Record<string, number>>): string {
+  return Object.entries(counts)
+    .map(([name, count]) => (count > 0 ? `, ${formatThousands(count)} ${name}` : ""))
+    .join("");
 }

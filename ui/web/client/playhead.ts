@@ -10,6 +10,12 @@
  */
 const FRAME_S_MAX = 0.1;
 
+/** How far live playback stays behind the data, which arrives every 100 ms, so that it does not stall. */
+const BUFFER_S = 0.3;
+
+/** Live playback that is further than this from the end is behind. */
+const LAG_S_MAX = 1;
+
 /** Playback clock. Times are in seconds since the start of the run. */
 export class Playhead {
   /** End of the playable range. */
@@ -20,6 +26,8 @@ export class Playhead {
   isLive = false;
   /** Whether the user paused playback, as opposed to playback reaching the end. */
   isPaused = false;
+  /** Whether live playback keeps up by itself. Pausing, going back or slowing down ends that. */
+  #isFollowing = true;
   readonly #listeners: (() => void)[] = [];
   #atS = 0;
   /** Playback speed as a multiple of real time. */
@@ -44,11 +52,36 @@ export class Playhead {
     return this.#isPlaying;
   }
 
+  /** Whether the user has left the end of a live run, so that {@linkcode catchUp} has an effect. */
+  get isBehind(): boolean {
+    return this.isLive && !this.#isFollowing && this.endS - this.#atS > LAG_S_MAX;
+  }
+
+  /** Plays the end of a live run, and stays there. */
+  catchUp(): void {
+    this.#isFollowing = true;
+    this.#atS = Math.max(this.startS, this.endS - BUFFER_S);
+    this.play();
+  }
+
+  /** Keeps up with a live run that has grown, unless the user has chosen another position. */
+  follow(): void {
+    if (this.#isFollowing && (!this.#isPlaying || this.endS - this.#atS > LAG_S_MAX))
+      this.catchUp();
+  }
+
+  /** Ends a live run. A viewer who has been following it sees the result. */
+  endLive(): void {
+    this.isLive = false;
+    if (this.#isFollowing) this.seek(this.endS);
+  }
+
   onChange(listener: () => void): void {
     this.#listeners.push(listener);
   }
 
   seek(atS: number): void {
+    if (atS < this.#atS) this.#isFollowing = false;
     this.#atS = Math.max(this.startS, Math.min(atS, this.endS));
     this.#notify();
   }
@@ -66,6 +99,7 @@ export class Playhead {
 
   pause(): void {
     this.isPaused = true;
+    this.#isFollowing = false;
     this.#isPlaying = false;
     this.#notify();
   }
@@ -76,6 +110,7 @@ export class Playhead {
     const elapsedS = Math.min((nowMs - (this.#frameMs ?? nowMs)) / 1000, maxStepS);
     this.#frameMs = nowMs;
     this.#atS = Math.min(this.#atS + elapsedS * this.#speed, this.endS);
+    this.#isFollowing = this.#speed >= 1 && (this.#isFollowing || this.#atS >= this.endS);
     if (this.#atS >= this.endS && !this.isLive) this.#isPlaying = false;
     else requestAnimationFrame(this.#frame);
     this.#notify();

@@ -6,6 +6,7 @@
  */
 import { type MessageBlock, Messages } from "./messages.ts";
 import { type NodeCrashes, type RobotBlock, Robots } from "./robots.ts";
+import type { MessageCounts } from "../../../lib/gossip/result.ts";
 
 /** Limits of a graph that is drawn. Its layout takes about a second, and more would be a blur. */
 export const DRAWN_ROBOTS_MAX = 1000;
@@ -39,6 +40,16 @@ export interface RunMetadata {
   readonly observed?: Pick<GossipMetadata, "protocol">;
   /** The topology, unless the graph is complete. */
   readonly topology?: TopologyMetadata | undefined;
+  /** The totals of a real run, whose recording may lack some of the messages. */
+  readonly traffic?: MessageTotals;
+}
+
+/** The numbers of messages that the pages show. */
+export interface MessageTotals extends Pick<
+  MessageCounts,
+  "sent" | "lost" | "corrupted" | "rejected"
+> {
+  readonly sentByName?: Readonly<Record<string, number>> | undefined;
 }
 
 export interface TopologyMetadata {
@@ -99,6 +110,8 @@ export class RunData {
   readonly metadata: RunMetadata;
   /** Duration of the run so far, in seconds. It keeps increasing while the run is live. */
   endS: number;
+  /** The totals so far, if the run has any besides its recorded messages. */
+  traffic: MessageTotals | undefined;
   readonly messages = new Messages();
   readonly robots: Robots;
   /** The names that the protocol has given to messages with and without words. */
@@ -114,6 +127,7 @@ export class RunData {
     this.metadata = metadata;
     this.#slotByName = new Map(metadata.nodes.map((name, slot) => [name, slot]));
     this.endS = metadata.endS;
+    this.traffic = metadata.traffic;
     this.robots = new Robots(
       metadata.nodes.length,
       metadata.gossip?.words ?? 0,

@@ -8,6 +8,10 @@ import { find } from "./dom.ts";
 /** Updates the page's status line. */
 export function showStatus(text: string, isError: boolean): void {
   const status = find("#status");
+  if (status.textContent === text) return;
+  // A screen reader must not announce each step of a number that keeps counting.
+  const isCounting = status.textContent.replace(/\d+/g, "") === text.replace(/\d+/g, "");
+  status.ariaLive = isCounting ? "off" : null;
   status.textContent = text;
   status.className = isError ? "failed" : "";
 }

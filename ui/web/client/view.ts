@@ -27,9 +27,13 @@ export class View {
     return this.#endS;
   }
 
+  get isZoomedOut(): boolean {
+    return this.widthS >= this.#endS - this.#startS - WIDTH_S_MIN;
+  }
+
   /** Updates the time range of the run. A fully zoomed-out view stays fully zoomed out. */
   setLimits(startS: number, endS: number): void {
-    const isZoomedOut = this.widthS >= this.#endS - this.#startS - WIDTH_S_MIN;
+    const { isZoomedOut } = this;
     this.#startS = startS;
     this.#endS = Math.max(endS, startS + WIDTH_S_MIN);
     if (isZoomedOut) this.show(startS, this.#endS);
