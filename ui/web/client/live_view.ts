@@ -87,7 +87,7 @@ export function startLiveView(
     player.resetSpeed();
     playhead.catchUp();
   };
-  const catchUpButton = element("button", "Catch up");
+  const catchUpButton = element("button");
   catchUpButton.id = "catch-up";
   catchUpButton.hidden = true;
   catchUpButton.addEventListener("click", () => {
@@ -95,7 +95,7 @@ export function startLiveView(
     // The button is about to disappear, and must not take the focus with it.
     find("#play").focus({ preventScroll: true });
   });
-  find("#status").after(" ", catchUpButton);
+  find(".transport").after(catchUpButton);
   /** Description of how the run ended, once it has. */
   let outcome: string | undefined;
   let isPaused = false;
@@ -165,15 +165,13 @@ export function startLiveView(
     playhead.follow();
     if (block.untilS > listedS + LIST_REFRESH_S) listMessages();
   };
-  const statusNow = (): [text: string, isError: boolean] => {
-    const nowS = performance.now() / 1000 - zeroS;
-    const lag = formatDuration(1000 * Math.round(Math.max(nowS, playhead.endS) - playhead.atS));
+  const statusOf = (lag: string, delayS: number): [text: string, isError: boolean] => {
     if (outcome !== undefined) return [outcome, false];
     if (connection === "loading") return ["Loading…", false];
     if (silence === "ended") return ["The run has ended. Waiting for its result…", false];
     if (isPaused) return ["Paused", false];
     if (isWaiting) return ["Waiting for the robots to load…", false];
-    if (nowS - playhead.endS > DELAY_S_MAX) return [`${lag} behind. Waiting for the server…`, true];
+    if (delayS > DELAY_S_MAX) return [`${lag} behind. Waiting for the server…`, true];
     if (playhead.isBehind) return [`${lag} behind`, false];
     if (silence === "none") return [liveStatus, false];
     if (silence === "ticks-paused") return ["The tick queues are paused", false];
@@ -182,8 +180,11 @@ export function startLiveView(
   };
   const updateStatus = (): void => {
     document.querySelector("#pause")?.toggleAttribute("hidden", !isPaused || outcome !== undefined);
+    const delayS = Math.max(0, performance.now() / 1000 - zeroS - playhead.endS);
+    const lag = formatDuration(1000 * Math.round(delayS + playhead.endS - playhead.atS));
     catchUpButton.hidden = !playhead.isBehind;
-    if (connection !== "lost" || outcome !== undefined) showStatus(...statusNow());
+    catchUpButton.textContent = `Catch up (${lag} behind)`;
+    if (connection !== "lost" || outcome !== undefined) showStatus(...statusOf(lag, delayS));
     // The headings must not present old data as current.
     const isStale = find("#status").classList.contains("failed");
     const isCurrent = !isStale && outcome === undefined;
