@@ -43,7 +43,13 @@ export class MeshReplay {
     const { atMs } = event;
     this.#offsetMs = Math.min(this.#offsetMs, nowMs - atMs);
     const source = { robot: event.node, atMs: atMs + this.#offsetMs };
-    if (event.kind !== "sent") return this.#live.onEvent({ ...event, ...source } as HearsayEvent);
+    // A node pushes a change to several peers under one ID, but the replay needs one for each.
+    const messageIds = event.messageIds.map((id, i) => {
+      const peer = event.peers[(event.passages[i]?.peer ?? 0) - 1];
+      return `${id}@${event.kind === "sent" ? peer : event.node}`;
+    });
+    if (event.kind !== "sent")
+      return this.#live.onEvent({ ...event, ...source, messageIds } as HearsayEvent);
     // An event has one name for all its messages. Without it, they would be called a robot's words.
     for (const [i, passage] of event.passages.entries()) {
       this.#live.onEvent({
@@ -51,7 +57,7 @@ export class MeshReplay {
         kind: "sent",
         count: 1,
         peers: event.peers,
-        messageIds: event.messageIds.slice(i, i + 1),
+        messageIds: messageIds.slice(i, i + 1),
         passages: [passage],
         messageName: passage.hasUpdate ? "changes" : "summary",
       });
