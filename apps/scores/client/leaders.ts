@@ -6,7 +6,7 @@
  */
 import { element, find } from "../../../ui/web/client/dom.ts";
 import { displayNameOf } from "../core/player.ts";
-import { patchChildren } from "./patch.ts";
+import { patchChildren } from "../../../ui/web/client/patch.ts";
 import { request } from "./request.ts";
 
 interface Player {

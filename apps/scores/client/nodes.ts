@@ -5,7 +5,7 @@
  */
 import { formatDuration, formatList, pluralize } from "../../../lib/format.ts";
 import { element, find } from "../../../ui/web/client/dom.ts";
-import { patchChildren } from "./patch.ts";
+import { patchChildren } from "../../../ui/web/client/patch.ts";
 import { request } from "./request.ts";
 
 /** Response body of `GET /health`. */

@@ -82,14 +82,21 @@ it("finds messages by all that the placeholder offers, and shows no keys or valu
       .map((row) => [...row.cells].map((cell) => cell.textContent))`);
   };
   await eventually(async () => {
-    for (const mesh of [first, ...others]) mesh.set("favorite", "turquoise");
-    return (await find("n2 n10 changes")).length > 0 && (await find("n1")).length > 0;
+    first.set("favorite", "turquoise");
+    others[0]!.set("other", 1);
+    const recipients = (await find("n1 changes")).flatMap(([, from, to]) =>
+      from === "n1" ? [to] : [],
+    );
+    return new Set(recipients).size === 2 && (await find("n2 n10")).length > 0;
   });
   const rows = await find("n1");
   expect(rows.filter(([, from, to]) => from !== "n1" && to !== "n1")).toEqual([]);
   const body = rows[0]![5]!;
   const withId = await find((JSON.parse(body) as { id: string }).id);
   expect(new Set(withId.map((row) => row[5]))).toEqual(new Set([body]));
+  await page.getByText("Messages in view").click();
+  await page.locator("#list button").first().press("Enter");
+  expect(await page.locator("#list button:focus").count()).toBe(1);
   expect((await find("")).join()).not.toMatch(/favorite|turquoise|words/);
   expect(errors).toEqual([]);
 });

@@ -8,6 +8,7 @@ import { rangesInclude } from "../../../lib/knowledge.ts";
 import { element, find, jsonNodes } from "./dom.ts";
 import { describeOutcome, isLost } from "./delivery_outcome.ts";
 import type { Messages } from "./messages.ts";
+import { patchChildren } from "./patch.ts";
 import type { DeliveryTable } from "./delivery_table.ts";
 
 /** Maximum length of a body preview, in characters. */
@@ -68,6 +69,7 @@ export function listDeliveries(
   const rows = first.map((delivery) => {
     const { message, fromS, toS, outcome } = messages.deliveries.at(delivery);
     const row = element("tr", "", isLost(outcome) ? "lost" : "");
+    row.dataset["key"] = String(delivery);
     const cell = element("td");
     const button = element("button", fromS.toFixed(6));
     button.setAttribute("type", "button");
@@ -86,7 +88,7 @@ export function listDeliveries(
     for (const text of texts) row.insertCell().append(...jsonNodes(text));
     return row;
   });
-  find("#list tbody").replaceChildren(...rows);
+  patchChildren(find("#list tbody"), rows);
   find("#list-more").textContent =
     deliveries.length > LISTED_MAX
       ? `${deliveries.length - LISTED_MAX} more not shown. Zoom in or search to narrow the list.`
