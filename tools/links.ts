@@ -7,9 +7,19 @@
 import { posix } from "node:path";
 import { MANIFEST } from "./entries.ts";
 
+export interface RelativeLink {
+  /** The address as it is written. */
+  readonly link: string;
+  /** Path of the target from the project root. */
+  readonly path: string;
+  /** Empty, or the end of the address from its `#`. */
+  readonly fragment: string;
+  readonly isImage: boolean;
+}
+
 /** Matches a code block, a code span, or an inline link or image whose text may be an image. */
 const CODE_OR_LINK =
-  /^```[^]*?^```|`[^`\n]+`|(!?)\[((?:!\[[^\]]*\]\([^)]*\)|`[^`]*`|[^[\]`])*)\]\(([^)\s]+)\)/gm;
+  /^(```+)[^]*?^\1|`[^`\n]+`|(!?)\[((?:!\[[^\]]*\]\([^)]*\)|`[^`]*`|[^[\]`])*)\]\(([^)\s]+)\)/gm;
 
 /** The repository's web address, or `undefined` until package.json has a `repository`. */
 export const REPOSITORY_URL: string | undefined = repositoryUrlOf(MANIFEST.repository);
@@ -41,15 +51,35 @@ export function withoutDeadLinks(
   isPublished: (path: string) => boolean,
   repositoryUrl: string | undefined,
 ): string {
-  return markdown.replaceAll(CODE_OR_LINK, (match, image: string, text: string, link?: string) => {
-    if (link === undefined) return match;
-    const target = posix.join(posix.dirname(page), link);
-    const label = withoutDeadLinks(text, page, isPublished, repositoryUrl);
-    const url =
-      /^([a-z]+:|#)/.test(link) || isPublished(target.split("#")[0]!)
-        ? link
-        : repositoryUrl && `${repositoryUrl}/${image === "" ? "blob" : "raw"}/HEAD/${target}`;
-    if (url === undefined || label === "") return image === "" ? label : "";
-    return `${image}[${label}](${url})`;
-  });
+  return rewriteLinks(markdown, page, ({ link, path, fragment, isImage }) =>
+    isPublished(path)
+      ? link
+      : repositoryUrl && `${repositoryUrl}/${isImage ? "raw" : "blob"}/HEAD/${path}${fragment}`,
+  );
+}
+
+/**
+ * Replaces the address of each relative link and image outside of code.
+ *
+ * @param urlOf Returns the new address, or `undefined` to keep only the text of a link.
+ */
+export function rewriteLinks(
+  markdown: string,
+  page: string,
+  urlOf: (link: RelativeLink) => string | undefined,
+): string {
+  return markdown.replaceAll(
+    CODE_OR_LINK,
+    (match, _, image: string, text: string, link?: string) => {
+      if (link === undefined) return match;
+      const [path = "", fragment = ""] = posix
+        .join(page.replace(/[^/]*$/, ""), link)
+        .split(/(#.*)/);
+      const label = rewriteLinks(text, page, urlOf);
+      const isImage = image !== "";
+      const url = /^([a-z]+:|#)/.test(link) ? link : urlOf({ link, path, fragment, isImage });
+      if (url === undefined || label === "") return isImage ? "" : label;
+      return `${image}[${label}](${url})`;
+    },
+  );
 }

@@ -12,16 +12,10 @@ import { dirname, join, posix } from "node:path";
 import { Command } from "commander";
 import { type Address, bindAddress, LOOPBACK } from "../../cli/shared/values.ts";
 import { writeDeclarations } from "../build.ts";
-import {
-  ENTRY_SOURCES,
-  findFiles,
-  installTool,
-  MANIFEST,
-  ROOT,
-  withPublicImports,
-} from "../entries.ts";
-import { REPOSITORY_URL, withoutDeadLinks } from "../links.ts";
+import { ENTRY_SOURCES, installTool, MANIFEST, ROOT, withPublicImports } from "../entries.ts";
+import { REPOSITORY_URL } from "../links.ts";
 import { buildPlayground, PLAYGROUND } from "./playground.ts";
+import { GUIDES, pagePathOf, PICTURES, sitePages } from "./site_pages.ts";
 
 /** An entry of VitePress' sidebar. */
 interface SidebarItem {
@@ -36,12 +30,6 @@ const CONTENT = join(SITE, "content");
 const INDEX = "docs/README.md";
 /** The page that says how to open the playground. On the site, it also links to the playground. */
 const PLAYGROUND_GUIDE = "docs/lab/playground.md";
-/** The pages for users. Those for contributors would only get in the way of a search. */
-const PAGES = findFiles(["README.md", "CHANGELOG.md", "docs/**/*.md"]).filter(
-  (page) => !page.startsWith("docs/contributing/"),
-);
-const PICTURES = findFiles("docs/**/*.{svg,png,jpg}");
-const PUBLISHED = new Set([...PAGES, ...PICTURES]);
 
 const flags = new Command("npm run docs --")
   .description("Serve the documentation site on this machine.")
@@ -58,7 +46,7 @@ const flags = new Command("npm run docs --")
 installTool(SITE, "the site generator");
 console.error("Generating the API and command references…");
 rmSync(CONTENT, { recursive: true, force: true });
-for (const page of PAGES) copyPage(page);
+copyPages(GUIDES);
 for (const picture of PICTURES) cpSync(join(ROOT, picture), join(CONTENT, picture));
 // VitePress copies public/ as it is. The playground's header links back to its guide.
 const playground = await buildPlayground();
@@ -72,7 +60,8 @@ const reference = [{ text: "Commands", link: "/commands.md" }, ...writeApiRefere
 const sections = [...sectionsOf(read(INDEX)), { text: "Commands and API", items: reference }];
 write("site.json", JSON.stringify({ sections, repositoryUrl: REPOSITORY_URL }));
 
-if (!flags.build) for (const page of PAGES) watchFile(join(ROOT, page), () => copyPage(page));
+if (!flags.build)
+  for (const guide of GUIDES) watchFile(join(ROOT, guide), () => copyPages([guide]));
 const base = posix.join("/", flags.base, "/");
 const { host, port } = flags.bind ?? { host: LOOPBACK, port: PORT_DEFAULT };
 const mode = flags.build ? ["build"] : ["dev", "--host", host || "0.0.0.0", "--port", `${port}`];
@@ -88,16 +77,10 @@ for (const signal of ["SIGINT", "SIGTERM"] as const)
 const [code] = (await once(vitepress, "exit")) as [number | null];
 process.exit(code ?? (flags.build ? 1 : 0));
 
-function copyPage(page: string): void {
-  let markdown = withoutDeadLinks(read(page), page, (path) => PUBLISHED.has(path), REPOSITORY_URL);
-  if (page === PLAYGROUND_GUIDE)
-    markdown = markdown.replace("\n", `\n\n**[Open the playground](/${PLAYGROUND})**\n`);
-  write(withIndexPages(page), withIndexPages(markdown));
-}
-
-/** Renames README.md, which GitHub shows for a directory, in a path or in a page's links. */
-function withIndexPages(text: string): string {
-  return text.replaceAll(/README\.md(?=$|\)|#)/g, "index.md");
+function copyPages(guides: readonly string[]): void {
+  const link = `\n\n**[Open the playground](/${PLAYGROUND})**\n`;
+  for (const [path, markdown] of sitePages(guides, REPOSITORY_URL))
+    write(path, path === PLAYGROUND_GUIDE ? markdown.replace("\n", link) : markdown);
 }
 
 /** Reads the headings of the index, and the first link of each item below them. */
@@ -112,7 +95,7 @@ function sectionsOf(index: string): SidebarItem[] {
       if (level === "##") result.push({ text: heading, items });
       else result.at(-1)!.items!.push({ text: heading, items });
     } else if (text !== undefined) {
-      items.push({ text, link: posix.join("/docs", withIndexPages(link!)) });
+      items.push({ text, link: `/${pagePathOf(posix.join("docs", link!))}` });
     }
   }
   return result;

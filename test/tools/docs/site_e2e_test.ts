@@ -31,6 +31,8 @@ const PAGES = [
   "docs/",
   "docs/mesh/tutorial.html",
   "docs/mesh/guarantees.html",
+  "docs/examples/forward.mjs.html",
+  "robots/protocols/",
   "commands.html",
   "api/hearsay.html",
   "404.html",
@@ -103,9 +105,25 @@ describe("the documentation site", LONG, () => {
     expect(dead).toEqual([]);
   });
 
-  it("has no pages for contributors", () => {
-    const pages = globSync("**/*.html", { cwd: OUTPUT });
-    expect(pages.filter((page) => /contributing|architecture|style/i.test(page))).toEqual([]);
+  it("keeps source files and the pages for contributors out of the search", () => {
+    const [index] = globSync("assets/chunks/@localSearchIndexroot.*.js", { cwd: OUTPUT });
+    const pages = readFileSync(join(OUTPUT, index!), "utf8").match(
+      /(?<=\/project\/)[\w./-]+\.html/g,
+    )!;
+    expect(pages).toContain("docs/gossip.html");
+    expect(pages.filter((page) => /contributing|architecture|\.(ts|mjs)\./i.test(page))).toEqual(
+      [],
+    );
+  });
+
+  it("leads from a guide to the whole text of an example", async () => {
+    const { page, errors } = await openWatched(browser);
+    await page.goto(`${home}docs/lab/playground.html`, { waitUntil: "networkidle" });
+    await page.locator('main a[href*="my_protocol.ts"]').first().click();
+    await page.getByRole("heading", { name: "docs/examples/my_protocol.ts" }).waitFor();
+    const source = readFileSync(join(ROOT, "docs/examples/my_protocol.ts"), "utf8");
+    expect(await page.textContent("main pre")).toBe(source.trimEnd());
+    expect(errors).toEqual([]);
   });
 
   it.each([
@@ -210,6 +228,8 @@ describe("the documentation site", LONG, () => {
     const page = await browser.newPage();
     await page.goto(`http://localhost:${port}/docs/mesh/tutorial.html`);
     await page.locator("main h1").waitFor();
+    await page.goto(`http://localhost:${port}/docs/examples/my_protocol.ts.html`);
+    await page.getByRole("heading", { name: "my_protocol.ts" }).waitFor();
     server.kill("SIGINT");
     await eventually(() => server.exitCode !== null);
     expect(server.exitCode).toBe(0);
