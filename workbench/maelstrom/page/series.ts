@@ -32,7 +32,9 @@ export function windowS(endS: number): number {
  */
 export function rates(operations: readonly Operation[], endS: number): SeriesLine[] {
   const width = windowS(endS);
-  const windows = Math.max(1, Math.ceil(endS / width));
+  // The last window also takes the remainder, which may be too short for a meaningful rate.
+  const windows = Math.max(1, Math.floor(endS / width));
+  const widthOf = (i: number): number => (i < windows - 1 ? width : endS - i * width || width);
   const counts = new Map<string, number[]>();
   for (const { f, type, completedNs } of operations) {
     if (!Number.isFinite(completedNs)) continue;
@@ -42,7 +44,10 @@ export function rates(operations: readonly Operation[], endS: number): SeriesLin
   }
   return [...counts].map(([name, bins]) => ({
     name,
-    points: bins.map((count, i) => ({ atS: Math.min(endS, (i + 0.5) * width), y: count / width })),
+    points: bins.map((count, i) => ({
+      atS: Math.min(endS, i * width + widthOf(i) / 2),
+      y: count / widthOf(i),
+    })),
   }));
 }
 
