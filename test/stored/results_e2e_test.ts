@@ -1,7 +1,7 @@
 /** Tests that a stored run directory, a run's Redis keys and the workbench's store open whole. */
 import { globSync, writeFileSync } from "node:fs";
 import { join, sep } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 
 import { newestRun } from "../../coordinator/results/run_directory.ts";
 import { listRuns } from "../../workbench/maelstrom/store.ts";
@@ -10,6 +10,9 @@ import { eventually } from "../support/eventually.ts";
 import { startHearsay } from "../support/hearsay.ts";
 import { openRedis, startRedis } from "../support/redis.ts";
 import { copySamples, parseLines, readText } from "./support.ts";
+import { openRunPage } from "../../coordinator/page/run_page.ts";
+import type { RunName } from "../../robots/redis/keys.ts";
+import { startChromium } from "../../tools/chromium.ts";
 
 const RELEASE = join(import.meta.dirname, "0.1.0");
 
@@ -52,6 +55,7 @@ test.for([
   ["stream", "0.1.0"],
   ["idle", "0.2.0"],
   ["hidden", "0.2.0/hidden"],
+  ["changed", "0.2.0/changed"],
 ] as const)(
   "status and inspect show all that Redis has of the run %s from %s, and clean deletes it",
   async ([run, release]) => {
@@ -66,6 +70,27 @@ test.for([
     );
     await print("clean");
     expect(await (await openRedis(url)).keys(`*${run}*`)).toEqual([]);
+  },
+);
+
+test.for([
+  ["won", "0.1.0", 0.483, /^Faults: drop \d+% of messages/],
+  ["changed", "0.2.0/changed", 2.65, /; kill r2 \(from 1.79 s until 1.9 s\)/],
+] as const)(
+  "the page of the run %s from %s has its duration and faults",
+  async ([run, release, durationS, faults]) => {
+    const redisUrl = await restoreRedis(release);
+    const options = { run: run as RunName, redisUrl, host: "127.0.0.1", port: 0, control: false };
+    const server = await openRunPage(options);
+    const browser = await startChromium();
+    onTestFinished(() => browser.close().then(() => server.close()));
+    const page = await browser.newPage();
+    await page.goto(server.url);
+    await page.locator("#status", { hasText: "reconstructed the secret" }).waitFor();
+    const endS = Number(await page.getAttribute("#axis", "aria-valuemax"));
+    // The replay includes what the robots have reported until they heard of the end.
+    expect(Math.abs(endS - durationS)).toBeLessThan(0.3);
+    expect(await page.textContent("#faults-in-effect")).toMatch(faults);
   },
 );
 
