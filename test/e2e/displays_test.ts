@@ -18,13 +18,16 @@ const FLAGS =
   "--robots 4 --control --no-live --loss 0.02 --duplicate 0.1 --duplicate-count 4 --corrupt 0.05";
 const PARTITION = "drop messages between {r1, r2} and all others";
 
-it("agree after a random sequence of controls", () => checkSequence("1", 12));
+const listOf = (sentence: string) => sentence.slice("Faults: ".length, -1).split("; ");
+const withoutTimes = (words: string) => words.replace(/ \((from|until) .*\)$/, "");
+
+it("agree after a random sequence of controls", () => expectAgreement("1", 12));
 
 it.for(["2", "3", "4", "5", "6"])("agree after the longer sequence %s", LONG, (seed) =>
-  checkSequence(seed, 30),
+  expectAgreement(seed, 30),
 );
 
-async function checkSequence(seed: string, steps: number): Promise<void> {
+async function expectAgreement(seed: string, steps: number): Promise<void> {
   const name = freshRun();
   const dir = tempDirectory();
   const at = onSharedRedis(name, dir);
@@ -79,7 +82,6 @@ async function checkSequence(seed: string, steps: number): Promise<void> {
       begun.push("kill r3");
     },
   ];
-  const listOf = (sentence: string) => sentence.slice("Faults: ".length, -1).split("; ");
   for (let step = 0; step < steps; step++) {
     await actions[randomBelow(random, actions.length)]!();
     const active = [...model.values()].sort();
@@ -114,7 +116,6 @@ async function checkSequence(seed: string, steps: number): Promise<void> {
   expect(answer).toMatch(/^Stopped: /);
   expect(terminal).toContain(answer);
   const faults = (await report.textContent("#faults-in-effect"))!;
-  const withoutTimes = (words: string) => words.replace(/ \((from|until) .*\)$/, "");
   expect(listOf(faults).map(withoutTimes)).toEqual(begun);
   expect(
     listOf(faults)

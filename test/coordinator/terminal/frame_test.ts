@@ -4,7 +4,7 @@ import { frame, type FrameOptions } from "../../../coordinator/terminal/frame.ts
 import { ASCII, UNICODE } from "../../../ui/terminal/glyphs.ts";
 import { lineWidth } from "../../../ui/terminal/line.ts";
 import type { RunView } from "../../../coordinator/terminal/run_view.ts";
-import { STARTED_AT_MS, styledTexts, viewOf } from "./views.ts";
+import { planned, STARTED_AT_MS, styledTexts, viewOf } from "./views.ts";
 
 const OPTIONS: FrameOptions = {
   columns: 79,
@@ -126,21 +126,22 @@ describe("frame", () => {
   });
 
   test("lists the rules in effect first, and marks one that was removed", () => {
-    const planned = (rate: number) =>
-      ({
-        kind: "planned",
-        robot: "",
-        reason: JSON.stringify({ rules: [{ kind: "loss", rate }] }),
-      }) as const;
     const lost = {
       kind: "lost",
       robot: "r1",
       cause: "injected",
       reason: "drop 10% of messages",
     } as const;
-    const text = draw(viewOf({ known: [1], events: [planned(0.1), lost, planned(0.5)] })).join(
-      "\n",
-    );
+    const text = draw(
+      viewOf({
+        known: [1],
+        events: [
+          planned(0, [{ kind: "loss", rate: 0.1 }]),
+          lost,
+          planned(0, [{ kind: "loss", rate: 0.5 }]),
+        ],
+      }),
+    ).join("\n");
     expect(text).toMatch(
       /0 times +drop 50% of messages\n +1 time +drop 10% of messages \(removed\)/,
     );

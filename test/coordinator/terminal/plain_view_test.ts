@@ -3,7 +3,7 @@ import { Writable } from "node:stream";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { PlainView } from "../../../coordinator/terminal/plain_view.ts";
 import type { EventOf, HearsayEvent } from "../../../lib/events.ts";
-import { STARTED_AT_MS, viewOf, type ViewOptions } from "./views.ts";
+import { planned, STARTED_AT_MS, viewOf, type ViewOptions } from "./views.ts";
 
 beforeEach(() => {
   vi.useFakeTimers({ now: STARTED_AT_MS });
@@ -201,12 +201,6 @@ test.for([
 
 test("prints the faults whenever they change during the run", () => {
   const { view, lines } = setUp();
-  const planned = (sinceMs: number, rules: object[]): HearsayEvent => ({
-    kind: "planned",
-    robot: "",
-    reason: JSON.stringify({ rules }),
-    atMs: STARTED_AT_MS + sinceMs,
-  });
   const events = [planned(-5, []), planned(200, [{ kind: "loss", rate: 0.5 }]), planned(400, [])];
   view.update(viewOf({ known: [1] }), events);
   expect(lines().filter((line) => line.includes("faults"))).toEqual([

@@ -112,3 +112,9 @@ export function measured(
     ...fields,
   };
 }
+
+/** Returns the event that announces a fault plan. */
+export function planned(sinceStartMs: number, rules: readonly object[]): HearsayEvent {
+  const reason = JSON.stringify({ rules });
+  return { kind: "planned", robot: "", reason, atMs: STARTED_AT_MS + sinceStartMs };
+}

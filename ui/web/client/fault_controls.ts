@@ -166,17 +166,18 @@ function bindSlider(
   slider.addEventListener("input", () => show(slider.valueAsNumber));
   // A drag that returns to its start causes no `change` event.
   slider.addEventListener("pointerup", () => releaseAfter(EFFECT_TIMEOUT_MS));
+  const submit = async (value: number, change: number): Promise<void> => {
+    if (change < changes) return;
+    const isAccepted = await send({ kind: name, value: value / scale });
+    if (change === changes && chosen === value)
+      releaseAfter(isAccepted && stored !== value ? EFFECT_TIMEOUT_MS : 0);
+  };
   slider.addEventListener("change", () => {
     const value = slider.valueAsNumber;
     const change = ++changes;
     show(value);
     // Requests in parallel could overtake each other. Of those that wait, only the last matters.
-    sending = sending.then(async () => {
-      if (change < changes) return;
-      const isAccepted = await send({ kind: name, value: value / scale });
-      if (change < changes || chosen !== value) return;
-      releaseAfter(isAccepted && stored !== value ? EFFECT_TIMEOUT_MS : 0);
-    });
+    sending = sending.then(() => submit(value, change));
   });
   return (network) => {
     // Scaling can add a rounding error, as in 7.000000000000001%.
