@@ -133,6 +133,7 @@ export class RunFollower {
       title: `${store.run}: ${pluralize(config.robots, "robot")}, seed ${config.seed}${lostAttempts.length > 0 ? `, attempt ${lostAttempts.length + 1}` : ""}`,
       names: groupNames(config),
       layout: config,
+      gossipMs: config.gossipMs,
       startedAtMs,
       isPaused,
       isWaiting: startup === undefined,

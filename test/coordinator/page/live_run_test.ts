@@ -85,6 +85,14 @@ test("announces five seconds of silence, its explanation and its end", () => {
   expect(published("silence")).toEqual(["unexplained", "ticks-paused", "none"]);
 });
 
+test("does not call the pause between two rounds a silence", () => {
+  const { published } = setUp({ gossipMs: 20_000 });
+  vi.advanceTimersByTime(25_000);
+  expect(published("silence")).toEqual([]);
+  vi.advanceTimersByTime(200);
+  expect(published("silence")).toEqual(["unexplained"]);
+});
+
 test("lists the warnings, and an obstacle while it lasts", () => {
   const { live, published, startedAtMs } = setUp({ secret });
   live.onEvent({ kind: "warning", robot: "r1", reason: "slow", atMs: startedAtMs + 250 });
