@@ -47,10 +47,7 @@ export class NodeState {
     announceRule(mesh, merge);
     // Joining fails only if the mesh closes first.
     mesh.joined().then(
-      () => {
-        this.#hasJoined = true;
-        this.#isHeldBack = this.#isOutsider();
-      },
+      () => this.#onJoined(),
       () => {},
     );
     mesh.on("error", (error) => {
@@ -133,6 +130,11 @@ export class NodeState {
       formatMetric("scores_changes_total", "counter", "Changes by origin node.", changes),
       this.#mesh.metrics(),
     ].join("");
+  }
+
+  #onJoined(): void {
+    this.#hasJoined = true;
+    this.#isHeldBack = this.#isOutsider();
   }
 
   /**

@@ -130,4 +130,5 @@ test("refuses a name that is too long instead of cutting it", async () => {
   await page.unrouteAll();
   await save(page, "x".repeat(129), "1");
   await waitForText(page, "#answer", "must be 1 to 128 printable characters");
+  expect(await page.inputValue("#player")).toHaveLength(129);
 });
