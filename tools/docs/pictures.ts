@@ -69,7 +69,10 @@ try {
       url: `${playground.href}#protocol=push-sum&isEditing=true`,
       round: 3,
       height: 1120,
-      draft: protocolSources()["push-sum"]!.replace("weight < WEIGHT_MIN", "robot.random() < 0.5"),
+      draft: protocolSources()["push-sum"]!.replace(
+        "peer === undefined",
+        "$& || robot.random() < 0.5",
+      ),
     },
     { file: "report.png", url: pathToFileURL(report).href, round: 3, height: 690 },
   ];
@@ -85,6 +88,8 @@ try {
     if (draft !== undefined) {
       await page.press(".cm-content", "ControlOrMeta+a");
       await page.keyboard.insertText(draft);
+      // The editor renders only the lines near its cursor, and the change is near the start.
+      await page.keyboard.press("ControlOrMeta+Home");
       await page.click("#run");
       await page.getByText("previous run").waitFor();
       await page.locator(".cm-line", { hasText: "robot.random()" }).scrollIntoViewIfNeeded();

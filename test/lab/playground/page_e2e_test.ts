@@ -127,7 +127,7 @@ describe("playground", () => {
       "topology=tree&children=3&robots=20&exchange=pull&cut=100-400&kill=r2:50-300",
       "protocol=flood&topology=scale-free&links=3&robots=40&delayMs=0",
       "robots=20&loss=90",
-      "robots=2&kill=r1:0-&kill=r2:50-",
+      "robots=2&kill=r1:300-&kill=r2:400-",
       "protocol=swim&robots=20&crash=5&crashAtMs=1000&kill=r1:2000-",
       "protocol=push-sum&kill=r3:300-800&kill=r5:400-",
       "protocol=plumtree&topology=grid&words=3&kill=r4:5100-",
