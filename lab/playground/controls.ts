@@ -51,10 +51,10 @@ export const CONTROLS: readonly ControlId[] = [
 
 export interface ControlListener {
   /** Receives a changed setting. `isDragging` says that more values of a slider may follow. */
-  change(changed: Partial<Settings>, isDragging?: boolean): void;
+  readonly change: (changed: Partial<Settings>, isDragging?: boolean) => void;
   /** Called when the user lets go of a slider. */
-  release(): void;
-  chooseProtocol(name: string): void;
+  readonly release: () => void;
+  readonly chooseProtocol: (name: string) => void;
 }
 
 export function listenToControls({ change, release, chooseProtocol }: ControlListener): void {
