@@ -116,9 +116,57 @@ describe("lesson", () => {
   });
 });
 
+const range = ([min, max]: readonly [number, number], step: number): number[] =>
+  Array.from({ length: (max - min) / step + 1 }, (_, i) => min + i * step);
+
+/** Returns the phrases that a step must have, according to the scenarios that it simulates. */
+function phrasesOf(settings: Settings): string[] {
+  const scenarios = variantsOf(settings).map((variant) => planOf(variant).scenario);
+  const scenario = scenarios[0]!;
+  const { plan, words, robots, protocol, gossipMs } = scenario;
+  const crashes = new PermanentCrashes(plan, scenario);
+  const shares = [...assignWords(words, scenario, crashes).values()];
+  const loss = plan.rules.find((rule) => rule.kind === "loss");
+  const spans = plan.rules
+    .filter((rule) => rule.kind === "partition")
+    .map(
+      ({ afterMs, untilMs }) =>
+        `from round ${afterMs! / gossipMs} ${untilMs ? `to ${untilMs / gossipMs}` : "on"}`,
+    );
+  const crashed = robots - crashes.survivors;
+  expect(shares.flat()).toHaveLength(words);
+  switch (settings.lesson) {
+    case 1:
+      expect([shares.length, protocol.parameters]).toMatchObject([
+        1,
+        { fanout: 1, exchange: "push-pull" },
+      ]);
+      return ["a single word"];
+    case 2:
+      return [
+        scenarios.length === 3
+          ? "Which is fastest?"
+          : `How fast is ${protocol.parameters["exchange"]}?`,
+      ];
+    case 3:
+      return [loss ? `drops ${Math.round(loss.rate * 100)}% of` : "drops no messages"];
+    case 4:
+      return [
+        `has ${words} word`,
+        shares.length === robots && words === robots ? "one per robot" : "on only one robot",
+        spans.length > 0 ? `halves ${spans.join(" and ")}.` : "no partition",
+      ];
+    case 5:
+      expect(protocol.name).toBe("push-sum");
+      return ["its own number"];
+    default:
+      expect([crashed > 0, crashes.lastMs / gossipMs]).toEqual([true, 10]);
+      expect(protocol.parameters["probeMs"]).toBe(10 * gossipMs);
+      return [`${crashed === 1 ? "One robot crashes" : `${crashed} robots crash`} in round 10,`];
+  }
+}
+
 describe("a lesson step with changed settings", () => {
-  const range = ([min, max]: readonly [number, number], step: number): number[] =>
-    Array.from({ length: (max - min) / step + 1 }, (_, i) => min + i * step);
   const cuts = ["", "cut=0-1000", "cut=0-450", "cut=320-", "cut=0-1000&cut=1100-1250"];
   const CHANGES: Partial<Record<(typeof CONTROLS)[number], Partial<Settings>[]>> = {
     exchange: (["push", "pull", "push-pull", "all"] as const).map((exchange) => ({ exchange })),
@@ -135,53 +183,6 @@ describe("a lesson step with changed settings", () => {
     return CONTROLS.filter((name) => isRevealed(name, preset) && hasEffect(name, preset, protocol))
       .flatMap((name) => CHANGES[name] ?? expect.fail(`no values for ${name}`))
       .flatMap((change) => SIZES.map((robots) => ({ ...preset, ...change, robots })));
-  }
-
-  /** Returns the phrases that a step must have, according to the scenarios that it simulates. */
-  function phrasesOf(settings: Settings): string[] {
-    const scenarios = variantsOf(settings).map((variant) => planOf(variant).scenario);
-    const scenario = scenarios[0]!;
-    const { plan, words, robots, protocol, gossipMs } = scenario;
-    const crashes = new PermanentCrashes(plan, scenario);
-    const shares = [...assignWords(words, scenario, crashes).values()];
-    const loss = plan.rules.find((rule) => rule.kind === "loss");
-    const spans = plan.rules
-      .filter((rule) => rule.kind === "partition")
-      .map(
-        ({ afterMs, untilMs }) =>
-          `from round ${afterMs! / gossipMs} ${untilMs ? `to ${untilMs / gossipMs}` : "on"}`,
-      );
-    const crashed = robots - crashes.survivors;
-    expect(shares.flat()).toHaveLength(words);
-    switch (settings.lesson) {
-      case 1:
-        expect([shares.length, protocol.parameters]).toMatchObject([
-          1,
-          { fanout: 1, exchange: "push-pull" },
-        ]);
-        return ["a single word"];
-      case 2:
-        return [
-          scenarios.length === 3
-            ? "Which is fastest?"
-            : `How fast is ${protocol.parameters["exchange"]}?`,
-        ];
-      case 3:
-        return [loss ? `drops ${Math.round(loss.rate * 100)}% of` : "drops no messages"];
-      case 4:
-        return [
-          `has ${words} word`,
-          shares.length === robots && words === robots ? "one per robot" : "on only one robot",
-          spans.length > 0 ? `halves ${spans.join(" and ")}.` : "no partition",
-        ];
-      case 5:
-        expect(protocol.name).toBe("push-sum");
-        return ["its own number"];
-      default:
-        expect([crashed > 0, crashes.lastMs / gossipMs]).toEqual([true, 10]);
-        expect(protocol.parameters["probeMs"]).toBe(10 * gossipMs);
-        return [`${crashed === 1 ? "One robot crashes" : `${crashed} robots crash`} in round 10,`];
-    }
   }
 
   it.each([1, 2, 3, 4, 5, 6])(
