@@ -14,6 +14,7 @@ import { LiveFeed } from "../../../ui/web/live_feed.ts";
 import { makeRun } from "../../cli/fixture.ts";
 import { redisUrl } from "../../support/redis.ts";
 import { advance, useVirtualTime } from "../../support/virtual_time.ts";
+import { RedisProbe } from "../../../coordinator/page/redis_probe.ts";
 
 const STARTED = { kind: "started", robot: "r1", generation: 1 } as const;
 const SENT: HearsayEvent = { ...STARTED, kind: "sent" };
@@ -33,7 +34,13 @@ async function setUp(config: Partial<RunConfig> = {}) {
   const wait = async (reads: number) => {
     for (let i = 0; i < reads; i++) await advance(store.redis, 100);
   };
+  const closeProbe = vi.spyOn(RedisProbe.prototype, "close");
   return {
+    /** Awaits a follower that has ended by itself. `wait` does not cover the probe's own connections. */
+    finish: async (follower: RunFollower) => {
+      expect(closeProbe).toHaveBeenCalledOnce();
+      await follower.close();
+    },
     store,
     feed,
     events,
@@ -113,7 +120,7 @@ test.each<[HearsayEvent["kind"][], string | undefined, unknown]>([
 });
 
 test("waits for the coordinator's verdict, and shows its caveats", async () => {
-  const { store, follow, wait, published } = await setUp();
+  const { store, follow, wait, finish, published } = await setUp();
   await store.end({ cause: "measured", reason: "measured" });
   const follower = await follow();
   await wait(50);
@@ -122,9 +129,9 @@ test("waits for the coordinator's verdict, and shows its caveats", async () => {
   const verdict = JSON.stringify({ status: "inconclusive", answer: "Inconclusive", caveats });
   await store.redis.hset(store.keys.run, { reported: 1, verdict });
   await wait(3);
+  await finish(follower);
   expect(published("over")).toEqual(["Inconclusive"]);
   expect(published("caveats")).toEqual([["Inconclusive: r1 died"]]);
-  await follower.close();
 });
 
 test("ends a finished run at its stored duration and totals, however old it is", async () => {
@@ -171,12 +178,12 @@ test("shows the stored plan, and since when it counts, if Redis has trimmed the 
 });
 
 test("gives a verdict of its own if no coordinator has stored one within 10 s", async () => {
-  const { store, follow, wait, published } = await setUp();
+  const { store, follow, wait, finish, published } = await setUp();
   await store.end({ cause: "stopped", reason: "stopped by the test" });
   const follower = await follow();
   await wait(99);
   expect(published("over")).toEqual([]);
   await wait(20);
+  await finish(follower);
   expect(published("over")).toEqual([expect.stringMatching(/^Stopped: /)]);
-  await follower.close();
 });
