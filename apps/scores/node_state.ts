@@ -20,7 +20,7 @@ interface NodeStateOptions {
 
 export class NodeState {
   #hasJoined = false;
-  /** Whether the node has been an outsider since it joined. A node that was ready stays ready. */
+  /** Whether the node joined without scores, and has been outvoted since. A node that was ready stays ready. */
   #isHeldBack = false;
   #isLeaving = false;
   /** Whether the disk has failed since the last successful flush. */
@@ -73,7 +73,7 @@ export class NodeState {
     if (this.#isLeaving) return "leaving";
     if (!this.#hasJoined)
       return this.#mesh.status().joinError === undefined ? "joining" : "refused";
-    this.#isHeldBack &&= this.#isOutsider();
+    this.#isHeldBack &&= this.#isOutvoted();
     if (this.#isHeldBack) return "incompatible";
     return this.#isFailing ? "failing" : "ok";
   }
@@ -134,17 +134,15 @@ export class NodeState {
 
   #onJoined(): void {
     this.#hasJoined = true;
-    this.#isHeldBack = this.#isOutsider();
+    // Such a node would serve an empty leaderboard in place of the cluster's.
+    this.#isHeldBack = this.#board.size === 0 && this.#isOutvoted();
   }
 
-  /**
-   * Returns whether the node would serve an empty leaderboard in place of the cluster's: it has no
-   * scores under its own merge rule, and most of its peers use another.
-   */
-  #isOutsider(): boolean {
+  /** Returns whether most of the node's peers use another merge rule. */
+  #isOutvoted(): boolean {
     const rules = this.#mesh.peers.flatMap(({ id }) => announcedRuleOf(this.#mesh, id) ?? []);
     const others = rules.filter((rule) => rule !== this.#rule);
-    return this.#board.size === 0 && others.length > rules.length / 2;
+    return others.length > rules.length / 2;
   }
 
   #onDiskError(): void {

@@ -125,6 +125,7 @@ test("a new node with another merge rule is not ready, and its peers warn but st
       true,
       false,
     ]);
+    await c.submit("stray", 1);
     expect(await c.health()).toMatchObject({ status: "incompatible", warnings: { length: 2 } });
     expect(await a!.health()).toMatchObject({
       warnings: ["cannot share scores with c: it uses --merge last, but this node uses sum"],
