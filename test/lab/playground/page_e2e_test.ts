@@ -443,6 +443,7 @@ describe("playground", () => {
     await page.click("#kill");
     await expectText(page, "#rings", "9 of 10");
     expect(page.url()).toMatch(/kill=r1%3A0-$/);
+    expect(await page.textContent("#notice")).toContain("starts over with this fault");
     await page.getByRole("button", { name: "Revive r1" }).click();
     await expectText(page, "#rings", "10 of 10");
     expect(errors).toEqual([]);
