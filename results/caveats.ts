@@ -212,10 +212,13 @@ export const CAVEATS = {
   },
   "cut-off": {
     level: "note",
-    find: ({ result }, option) => {
+    find: ({ result, real }, option) => {
       const { isCutOff, hasEndedEarly, delivered = 1 } = result?.deliveries ?? {};
       if (!isCutOff) return undefined;
       const bounds = delivered < 1 ? "delivered is a lower bound" : "the costs are not final";
+      // Nobody can tell whether a robot that is down would still send something.
+      const down = real?.result.down ?? [];
+      if (down.length > 0) return [`the run ended with ${formatList(down)} down, so ${bounds}`];
       return hasEndedEarly
         ? [`the run ended early, while gossip was still under way, so ${bounds}`]
         : [

@@ -59,7 +59,7 @@ export interface RealFacts {
   /** Whether a run with a winner was meant to continue until someone stopped it. */
   readonly expectsStop: boolean;
   readonly waitsForAll: boolean;
-  /** The robots, or groups, that had not loaded at time zero. */
+  /** The robots, or groups, that had not loaded at time zero, unless the user had killed them. */
   readonly absent: readonly string[];
   readonly damage: readonly Damage[];
   /** Whether robots were killed, paused or slowed down on purpose. */

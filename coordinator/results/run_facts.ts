@@ -87,8 +87,9 @@ export interface FinishedRun extends RunConfig {
 export function factsOf(finished: FinishedRun): RealRunFacts {
   const { tally, end, startup, requested = [], collected } = finished;
   const result = resultOf(finished);
+  const absent = startup.absent.filter((slot) => !tally.commanded.has(slot));
   // The absence is announced while the run is in progress, and then has a caveat of its own.
-  const absence = describeAbsent(startup.absent);
+  const absence = describeAbsent(absent);
   const warnings = [...tally.warnings.keys()].filter((warning) => warning !== absence);
   return {
     setup: setupOf(finished, finished.plan),
@@ -102,7 +103,7 @@ export function factsOf(finished: FinishedRun): RealRunFacts {
       // Only `--control` pauses a run, and its user ends the run on the page.
       expectsStop: finished.startsPaused === true,
       waitsForAll: finished.waitForAll === true,
-      absent: startup.absent,
+      absent,
       damage: tally.damage,
       hasProcessFaults: tally.processFaults.size > 0,
       sentToCrashed: tally.fired.get(RECIPIENT_CRASHED) ?? 0,

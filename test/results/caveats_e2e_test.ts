@@ -10,7 +10,7 @@ import { planExperiment } from "../../lab/experiment/plan.ts";
 import { rowOf } from "../../lab/experiment/rows.ts";
 import { checkProtocol, type LabSettings, runExperiment } from "../../lab/mod.ts";
 import type { RunVerdict } from "../../lib/gossip/result.ts";
-import type { CAVEATS } from "../../results/caveats.ts";
+import { CAVEATS } from "../../results/caveats.ts";
 import type { RealFacts, RealRunFacts } from "../../results/facts.ts";
 import type { RunResult } from "../../results/run_result.ts";
 import { printOutcome } from "../../results/run_summary.ts";
@@ -28,6 +28,7 @@ import { byTier } from "../support/runs.ts";
 import { pathToFileURL } from "node:url";
 import { openWatched, startChromium } from "../../tools/chromium.ts";
 import { buildPlayground } from "../../tools/docs/playground.ts";
+import { FLAGS } from "../../robots/settings.ts";
 
 type Status = RunVerdict["status"];
 
@@ -548,6 +549,14 @@ test.for([
     });
   },
 );
+
+test("a stream that ends with a robot down names it instead of advising a longer cool-down", () => {
+  const deliveries = { isCutOff: true, delivered: 0.8, totals: {} } as RunResult["deliveries"] & {};
+  const facts = withResult(finishedFacts(), { deliveries, down: ["r1"] });
+  expect(CAVEATS["cut-off"].find(facts, FLAGS)).toEqual([
+    "the run ended with r1 down, so delivered is a lower bound",
+  ]);
+});
 
 test("ending a run with --control passes only if the run is not a measurement", () => {
   const facts = finishedFacts({ startsPaused: true, end: { cause: "stopped", reason: "stopped" } });

@@ -55,10 +55,10 @@ export class FaultHistory {
     return this.#active;
   }
 
-  /** The faults since time zero, in the order in which they began. */
+  /** The faults in the order in which they were set, except those removed before their start. */
   get all(): TimedFault[] {
     return this.#entries
-      .filter(({ toMs }) => toMs !== 0)
+      .filter(({ rule, toMs }) => (toMs ?? Infinity) > (rule?.afterMs ?? 0))
       .map(({ what, fromMs, toMs }) => ({ what, fromMs, toMs }));
   }
 

@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 
 import { LiveFeed } from "../../../ui/web/live_feed.ts";
-import { LiveRun } from "../../../coordinator/page/live_run.ts";
+import { LiveRun, type LiveRunOptions } from "../../../coordinator/page/live_run.ts";
 import { serveRun } from "../../../coordinator/page/live_page.ts";
 import type { PageServer } from "../../../ui/web/http_server.ts";
 import { openWatched, startChromium } from "../../../tools/chromium.ts";
@@ -200,10 +200,13 @@ it("sends one command for a double click and times out an unanswered command", a
 });
 
 /** Serves a run whose only robot keeps reporting, and opens its page. */
-async function openReportingRun(execute: (command: unknown) => Promise<void> = async () => {}) {
+async function openReportingRun(
+  execute: (command: unknown) => Promise<void> = async () => {},
+  metadata: LiveRunOptions["metadata"] = emptyMetadata,
+) {
   const feed = new LiveFeed();
   const startedAtMs = monotonicNowMs() - 10_000;
-  const options = { feed, title: "a run", names: ["a"], startedAtMs, metadata: emptyMetadata };
+  const options = { feed, title: "a run", names: ["a"], startedAtMs, metadata };
   const live = new LiveRun(options);
   live.onEvent({ kind: "started", robot: "a", atMs: startedAtMs });
   const timer = setInterval(() => live.onEvent({ kind: "ticked", robot: "a" }), 100);
@@ -287,4 +290,12 @@ it("shows the server's values on the sliders, also after it has refused one", as
   await waitForText("#loss-shown", /^0.2%$/);
   expect([commands, await sliders()]).toEqual([[{ kind: "loss", value: 0.5 }], stored]);
   expect(await page.innerText("#fault-controls")).toMatch(/Kill a\n[^]*restarts after 30 s/);
+});
+
+it("does not offer to kill a robot that has crashed for good", async () => {
+  const crashes = [{ survivors: 0, atS: 1 }];
+  const { page } = await openReportingRun(undefined, () => ({ ...emptyMetadata(), crashes }));
+  await page.press("#rings canvas", "ArrowDown");
+  expect(await page.textContent("#about")).toMatch(/^a has crashed for good/);
+  expect(await page.isDisabled("#kill")).toBe(true);
 });

@@ -16,6 +16,7 @@ import { DEFAULT_PROTOCOL } from "../../../robots/protocols/choice.ts";
 import { summaryRows } from "../../../results/rows.ts";
 import { causesOf, verdictOf } from "../../../results/verdict.ts";
 import { RUN_CONFIG } from "../../support/run_config.ts";
+import { robotId } from "../../../lib/ids.ts";
 
 const SHA = "a".repeat(64);
 const OTHER_SHA = "b".repeat(64);
@@ -99,6 +100,13 @@ test("sets the winner fields to null when no robot won", () => {
     convergedMs: null,
     claims: 0,
   });
+});
+
+test("blames no host for a robot that the user has killed before the start", () => {
+  const kill = { kind: "faulted", cause: "command", robot: "r1", reason: "kill r1" } as const;
+  const startup = { durationMs: 1, absent: [robotId("r1"), robotId("r2")] };
+  const { real } = factsOf(finished([kill], { startup }));
+  expect([real.absent, real.result.robotsAbsentAtStart]).toEqual([["r2"], 2]);
 });
 
 test("returns exactly the documented fields", () => {

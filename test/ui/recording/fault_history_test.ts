@@ -54,7 +54,7 @@ it("ignores malformed plans", () => {
 it("gives each rule the times at which it was set and removed", () => {
   const history = historyOf([
     [800, [SHORT]],
-    [900, [LOSS]],
+    [900, [LOSS, LATE]],
     [2000, [LOSS, HALF, LOSS]],
     [3500, [HALF, LOSS]],
     [4000, [HALF]],

@@ -74,10 +74,11 @@ export function bindFaultControls(
     find("#command-error").textContent = errorText;
     return errorText === "";
   };
-  const isDownNow = (robot: number): boolean => {
+  const conditionNow = (robot: number): string | undefined => {
     const run = currentRun();
-    return run?.robots.at(robot, run.endS).condition === "down";
+    return run?.robots.at(robot, run.endS).condition;
   };
+  const isDownNow = (robot: number): boolean => conditionNow(robot) === "down";
   /** Returns the index of the robot that the kill button names. */
   const target = (): number =>
     player.selected ??
@@ -90,7 +91,12 @@ export function bindFaultControls(
       run?.metadata.faults.some(({ fromS, toS }) => fromS <= endS && endS < toS) ?? false;
     return { isPartitioned, isDown: isDownNow(target()), robot: run?.metadata.nodes[target()] };
   };
-  player.playhead.onChange(() => labelButtons(stateNow()));
+  player.playhead.onChange(() => {
+    labelButtons(stateNow());
+    // Neither command can change a robot that has crashed for good.
+    if (player.playhead.isLive)
+      find("#kill", HTMLButtonElement).disabled = conditionNow(target()) === "crashed";
+  });
   /** Registers a click handler that ignores further clicks until the command takes effect. */
   const onClick = (selector: string, createCommand: () => PendingCommand): void => {
     const button = find(selector);
