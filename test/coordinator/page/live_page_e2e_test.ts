@@ -206,7 +206,7 @@ async function openReportingRun(
 ) {
   const feed = new LiveFeed();
   const startedAtMs = monotonicNowMs() - 10_000;
-  const options = { feed, title: "a run", names: ["a"], startedAtMs, metadata };
+  const options = { feed, title: "a run", names: ["a", "b"], startedAtMs, metadata };
   const live = new LiveRun(options);
   live.onEvent({ kind: "started", robot: "a", atMs: startedAtMs });
   const timer = setInterval(() => live.onEvent({ kind: "ticked", robot: "a" }), 100);
@@ -293,7 +293,7 @@ it("shows the server's values on the sliders, also after it has refused one", as
 });
 
 it("does not offer to kill a robot that has crashed for good", async () => {
-  const crashes = [{ survivors: 0, atS: 1 }];
+  const crashes = [{ survivors: 0, atS: 1 }, { survivors: 1 }];
   const { page } = await openReportingRun(undefined, () => ({ ...emptyMetadata(), crashes }));
   await page.press("#rings canvas", "ArrowDown");
   expect(await page.textContent("#about")).toMatch(/^a has crashed for good/);

@@ -133,7 +133,10 @@ export function startLiveView(
     },
     metadata: onMetadata,
     block: onBlock,
-    present: () => status.update({ connection: "current" }),
+    present: () => {
+      playhead.follow();
+      status.update({ connection: "current" });
+    },
     silence: (data) => status.update({ silence: JSON.parse(data) as string }),
     over: (data) => {
       if (document.querySelector("#again") === null) disconnect();
