@@ -66,7 +66,7 @@ export class Playhead {
 
   /** Keeps up with a live run that has grown, unless the user has chosen another position. */
   follow(): void {
-    if (this.#isFollowing && (!this.#isPlaying || this.endS - this.#atS > LAG_S_MAX))
+    if (this.isLive && this.#isFollowing && (!this.#isPlaying || this.endS - this.#atS > LAG_S_MAX))
       this.catchUp();
   }
 
