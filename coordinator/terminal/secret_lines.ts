@@ -139,34 +139,35 @@ export function secretLines(
   const { wordCount } = config.secret;
   const lines: TextSpan[][] = [];
   const mask = `${glyphs.cells.at(-1)!.repeat(2)} `;
+  /** The index of the word to which each span belongs. */
+  const owners: number[] = [];
   let width = Infinity;
   let index = 0;
-  for (; index < (preview?.length ?? Math.min(wordCount, REPORTED_WORDS_MAX)); index++) {
+  words: for (; index < (preview?.length ?? Math.min(wordCount, REPORTED_WORDS_MAX)); index++) {
     const whole = preview?.[index] ?? mask;
-    // Measuring all of a large chunk would slow down every frame.
-    const word = clipText(headOf(whole.trimEnd(), columns + 1), columns - 1, glyphs.ellipsis);
-    const letters = textWidth(word);
-    if (width + letters > columns) {
-      if (lines.length >= linesMax - 1) break;
-      lines.push([span(" ")]);
-      width = 1;
-    }
-    const gap = whole.endsWith(" ") && width + letters < columns ? " " : "";
     const style = revealed?.added.has(index) ? "cyan" : undefined;
-    lines
-      .at(-1)!
-      .push(
-        revealed?.indexes.has(index)
-          ? span(word + gap, style)
-          : span(glyphs.rest.repeat(letters) + gap, "gray"),
-      );
-    width += letters + gap.length;
+    const parts = partsOf(whole.trimEnd(), columns - 1, config.chunkBytes ? glyphs.ellipsis : "");
+    for (const part of parts) {
+      const letters = textWidth(part);
+      if (width + letters > columns) {
+        if (lines.length >= linesMax - 1) break words;
+        lines.push([span(" ")]);
+        width = 1;
+      }
+      const gap = whole.endsWith(" ") && width + letters < columns ? " " : "";
+      const isKnown = revealed?.indexes.has(index);
+      const text = (isKnown ? part : glyphs.rest.repeat(letters)) + gap;
+      lines.at(-1)!.push(span(text, isKnown ? style : "gray"));
+      owners.push(index);
+      width += letters + gap.length;
+    }
   }
   // Make room on the last line to say that the secret continues.
   const last = lines.at(-1);
   if (last !== undefined && index < wordCount) {
     const rest = (): string => ` ${glyphs.ellipsis} ${formatThousands(wordCount - index)} more`;
-    for (; last.length > 1 && lineWidth(last) + rest().length > columns; index--) last.pop();
+    for (; last.length > 1 && lineWidth(last) + rest().length > columns; last.pop())
+      index = owners.pop()!;
     last.push(span(rest(), "dim"));
   }
   const progress =
@@ -179,4 +180,15 @@ export function secretLines(
     span(preview === undefined ? `${glyphs.separator}hidden (see --show-secret)` : "", "dim"),
   ];
   return [heading, ...lines];
+}
+
+/**
+ * Wraps a word into parts of at most `columns`. With an `ellipsis`, it is cut to one part instead,
+ * because a single chunk could fill all lines.
+ */
+function* partsOf(word: string, columns: number, ellipsis: string): Generator<string> {
+  // Measuring all of a large chunk would slow down every frame.
+  if (ellipsis) return yield clipText(headOf(word, columns + 2), columns, ellipsis);
+  for (let rest = word, part; (part = headOf(rest, columns)); rest = rest.slice(part.length))
+    yield part;
 }

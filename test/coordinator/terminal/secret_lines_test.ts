@@ -26,8 +26,10 @@ function viewWith(text: string | Buffer, events: HearsayEvent[], chunkBytes?: nu
   const secret = Buffer.from(text);
   const words = chunkBytes === undefined ? splitWords(secret) : splitChunks(secret, chunkBytes);
   const known = Array.from({ length: 10 }, () => 0);
+  const view = viewOf({ known, total: words.length, events });
   return {
-    ...viewOf({ known, total: words.length, events }),
+    ...view,
+    config: { ...view.config, ...(chunkBytes && { chunkBytes }) },
     preview: previewSecret(secret, words),
   };
 }
@@ -61,14 +63,14 @@ test.for([
   ["a\u001b[2J\u0007 \u202eb", undefined, " a\\u{1b}[2J\\u{7} \\u{202e}b"],
   ["日本語 text", 2, " 日本語 text"],
   [Buffer.of(0x89, 0x50, 0x4e, 0x47, 0x0d, 0), 5, " 89504e47... 00"],
-  ["x".repeat(100), undefined, ` ${"x".repeat(77)}…`],
+  ["x".repeat(100), 100, ` ${"x".repeat(77)}…`],
   [
     "https://example.org/a/long/path?q=1 next",
     undefined,
     " https://example.org/a/long/path?q=1 next",
   ],
-  ["語".repeat(50), undefined, ` ${"語".repeat(38)}…`],
-  [FAMILY.repeat(50), undefined, ` ${FAMILY.repeat(38)}…`],
+  ["語".repeat(50), 1000, ` ${"語".repeat(38)}…`],
+  [FAMILY.repeat(50), 1000, ` ${FAMILY.repeat(38)}…`],
   [`${FAMILY}e\u0301`, 3, ` ${FAMILY}e\u0301`],
 ] as const)("makes the secret %j printable", ([secret, chunkBytes, line]) => {
   expect(draw(viewWith(secret, [WON], chunkBytes))[1]).toBe(line);
@@ -81,6 +83,21 @@ test.for([
 ] as const)("previews whole pieces of size %s within the first 64 KiB", ([chunkBytes, count]) => {
   const { preview } = viewWith("x".repeat(200_000), [], chunkBytes);
   expect(preview).toEqual(Array.from({ length: count }, () => "x".repeat(chunkBytes ?? 4096)));
+});
+
+test.for([
+  ["x", 78],
+  ["語", 39],
+  [FAMILY, 39],
+] as const)("wraps a word of 100 times %s between its letters", ([letter, perLine]) => {
+  const [, ...lines] = draw(viewWith(`${letter.repeat(100)} end`, [WON]));
+  expect(lines[0]).toBe(` ${letter.repeat(perLine)}`);
+  expect(lines.map((line) => line.slice(1)).join("")).toBe(`${letter.repeat(100)} end`);
+});
+
+test("counts a word that does not fit to its end among those that follow", () => {
+  const lines = draw(viewWith(`one ${"x".repeat(1000)} three`, [WON]));
+  expect([lines.length, lines.at(-1)!.trim()]).toEqual([7, "… 2 more"]);
 });
 
 test("cuts a long secret of wide characters and says how many words follow", () => {
@@ -102,7 +119,7 @@ test("fits ten robots and the whole sample text into a terminal of 80 by 24", ()
 test.for([
   [8, 4, [" one two", " three ", " four"]],
   [7, 5, [" one ", " two ", " three ", " four"]],
-  [5, 5, [" one ", " two ", " thr…", " four"]],
+  [5, 6, [" one ", " two ", " thre", " e ", " four"]],
   [14, 2, [" one  … 3 more"]],
 ] as const)("wraps the words to %i columns and %i lines", ([columns, lines, expected]) => {
   const view = viewWith("one two three four", [WON]);
