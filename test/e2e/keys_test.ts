@@ -74,7 +74,9 @@ test("a run creates the documented Redis keys and sets their expiry, and `hearsa
     "run",
     "body",
   ]);
-  expect(sentence).toMatch(/^has \d+ of \d+ words(, sends \d+)?$/);
+  // An entry describes each of the messages that were sent together.
+  for (const part of sentence!.split("; "))
+    expect(part).toMatch(/^has \d+ of \d+ words(, sends \d+)?$/);
   expect(sender).toMatch(/^r[1-4]$/);
   expect(kind).toMatch(/^(summary|update|summary\+update)( |$)/);
   expect(id).toMatch(/^r[1-4]-\d+-\d+/);
