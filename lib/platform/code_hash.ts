@@ -5,7 +5,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { globSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join, sep } from "node:path";
 import { RUNS_FROM_SOURCE } from "./paths.ts";
 
@@ -28,9 +28,14 @@ export const CODE_HASH_FILE = "sources.sha256";
 export function readCodeHash(): string {
   const cwd = join(import.meta.dirname, "../..");
   if (!RUNS_FROM_SOURCE) return readFileSync(join(cwd, CODE_HASH_FILE), "utf8");
-  const paths = globSync([`{${HASHED_DIRECTORIES.join()}}/**/*.ts`, "proto/gen/*.js"], { cwd });
+  // `globSync` would take longer than reading the files.
+  const paths = HASHED_DIRECTORIES.flatMap((directory) =>
+    readdirSync(join(cwd, directory), { recursive: true, encoding: "utf8" })
+      .map((path) => `${directory}/${path.replaceAll(sep, "/")}`)
+      .filter((path) => /\.ts$|^proto\/gen\/[^/]+\.js$/.test(path) && !path.includes("/.")),
+  );
   const hash = createHash("sha256");
-  for (const path of paths.map((each) => each.replaceAll(sep, "/")).sort())
+  for (const path of paths.sort())
     hash.update(readFileSync(join(cwd, path), "utf8").replaceAll("\r\n", "\n"));
   return hash.digest("hex");
 }
