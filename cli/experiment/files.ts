@@ -34,11 +34,11 @@ export interface OutputFiles {
  *
  * @throws UserError (exit code 2) if one of them cannot be written, or must not be replaced.
  */
-export function prepareFiles(
+export async function prepareFiles(
   { combinations }: ExperimentPlan,
   options: ShellOptions,
   { out, dir, again }: { readonly out?: string; readonly dir: string; readonly again?: boolean },
-): OutputFiles {
+): Promise<OutputFiles> {
   const id = hash("sha256", JSON.stringify({ ...options, "--measure": undefined })).slice(0, 8);
   const csv = out ?? join(dir, `experiment-${id}.csv`);
   const stem = csv.slice(0, -".csv".length);
@@ -60,7 +60,7 @@ export function prepareFiles(
     [files.curves, TABLE_OUTPUT],
   ];
   // For the results of another release, only missing files are written.
-  const isReplacing = again || !readHeader(files.journal)?.otherRelease;
+  const isReplacing = again || !(await readHeader(files.journal))?.otherRelease;
   checkOutputs(
     outputs.filter(([path = ""]) => isReplacing || !existsSync(path)),
     combinations.flatMap(({ settings, simulation }) =>

@@ -17,14 +17,20 @@ import { importedName, loadProtocol, type ProtocolSource } from "../../robots/pr
 import { readProtocolFile } from "../../robots/protocols/read_file.ts";
 import { SECRET_BYTES_MAX } from "../../robots/secret/split.ts";
 import type { SettingValues } from "../../robots/settings.ts";
-import { defaultChunkBytes } from "../lifecycle/shares.ts";
 import { DEFAULT_SECRET, type RunOptions } from "../options.ts";
+import { isText } from "../terminal/secret_lines.ts";
 
 /** Room for about ten million edges. Parsing them takes several times as much memory. */
 const EDGE_LIST_BYTES_MAX = 128 * MIB;
 
 /** Ample for the largest matrix with padding and comments. */
 const MATRIX_BYTES_MAX = MIB;
+
+/** Size above which a secret is split into chunks, because the overhead per word would dominate. */
+const WORD_SPLIT_BYTES_MAX = 64 * 1024;
+
+/** Default chunk size. A 1 MB secret spreads at least three times faster than as words. */
+const CHUNK_BYTES_DEFAULT = 4096;
 
 /** Loads a protocol. A built-in name wins over a file of the same name. */
 export function readProtocol(
@@ -56,7 +62,8 @@ export function readSecret(given: SettingValues): Pick<RunOptions, "secret" | "c
     secretFile === undefined
       ? Buffer.from(text)
       : readInput(secretFile, "secret", SECRET_BYTES_MAX);
-  return { secret, chunkBytes: chunkBytes ?? defaultChunkBytes(secret) };
+  const isWords = secret.length <= WORD_SPLIT_BYTES_MAX && isText(secret);
+  return { secret, chunkBytes: chunkBytes ?? (isWords ? undefined : CHUNK_BYTES_DEFAULT) };
 }
 
 export function readLatencyMatrix(path: string): Latency {

@@ -16,10 +16,9 @@ import {
   statSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { z } from "zod";
 import type { ObservedRound } from "../../lib/gossip/observation.ts";
 import { replaceControls } from "../../lib/json.ts";
-import { readCodeHash } from "../../lib/platform/code_hash.ts";
+import { ownRelease } from "../../coordinator/host/release.ts";
 import { lockDirectory } from "../../lib/platform/directory_lock.ts";
 import { usageError, UserError } from "../../lib/platform/user_error.ts";
 import { VERSION } from "../../lib/platform/version.ts";
@@ -30,7 +29,7 @@ import { type SettingName, settingOf, type SettingValues } from "../../robots/se
 import type { RobotScenario } from "../simulator/scenario.ts";
 import { hideSecret } from "../sweep/plan.ts";
 import type { RobotSeries } from "../simulator/series.ts";
-import { type ExperimentRow, type RunBatch, simulatedRowSchema } from "./rows.ts";
+import type { ExperimentRow, RunBatch } from "./rows.ts";
 import { hasValues } from "../charts/summary.ts";
 import { isFaultSetting } from "../../coordinator/settings/faults.ts";
 
@@ -39,25 +38,6 @@ const READ_BYTES = 1 << 20;
 
 /** Room for a run whose curve has 32 values in each of 100,000 rounds. */
 const LINE_MIB_MAX = 128;
-
-/** A journal may come from someone else, and its values end up in a table and in commands. */
-const journalLine = z.object({
-  ...simulatedRowSchema.shape,
-  id: z.string(),
-  questions: z.array(z.string()).optional(),
-  overload: z.string().optional(),
-  directory: z.string().optional(),
-});
-
-/**
- * The first line of a journal, which keeps an experiment from overwriting unrelated files. Another one
- * is appended whenever the code has changed within a release, as it does in a clone.
- */
-const journalHeader = z.strictObject({
-  format: z.literal("hearsay-experiment"),
-  hearsay: z.string().regex(/^[\w.+-]{1,64}$/),
-  codeHash: z.string(),
-});
 
 /** The header of release 0.1.0, which has only the format, and the fields that it implies. */
 const BARE_HEADER = {
@@ -82,7 +62,7 @@ export const JOURNAL_OUTPUT: OutputKind = {
 export function batchKeys(
   targetCoverage: number,
 ): (series: RobotSeries, settings: SettingValues, placement?: unknown) => BatchKeys {
-  const ownHash = readCodeHash();
+  const ownHash = ownRelease().codeHash;
   return (series, settings, placement) => {
     const sorted = Object.entries(settings)
       .filter(([, value]) => value !== undefined)
@@ -149,10 +129,11 @@ export function lockJournal(path: string): Disposable {
 }
 
 /** Reads the first line of a journal. Returns `undefined` if there is no journal at this path. */
-export function readHeader(
+export async function readHeader(
   path: string,
-): { readonly codeHash: string; readonly otherRelease: string | undefined } | undefined {
+): Promise<{ readonly codeHash: string; readonly otherRelease: string | undefined } | undefined> {
   if (!existsSync(path) || !statSync(path).isFile()) return undefined;
+  const { journalHeader, parseLine } = await import("./row_schemas.ts");
   const first = /^.*\r?\n/.exec(readSpan(path, { offset: 0, length: READ_BYTES }).toString())?.[0];
   const header = first === BARE_HEADER.text ? BARE_HEADER : parseLine(journalHeader, first);
   if (header === undefined) return undefined;
@@ -162,10 +143,11 @@ export function readHeader(
 
 export class RowJournal {
   /** The release that wrote the journal, unless it is this one. No row may then be added. */
-  readonly otherRelease: string | undefined;
+  otherRelease: string | undefined;
   /** The hashes of the code that has written to the journal, oldest first. */
   readonly #codeHashes: string[] = [];
-  readonly #path: string | undefined;
+  /** Absent until `open`. The rows are then kept only in memory, and have no curves. */
+  #path: string | undefined;
   readonly #rows = new Map<string, ExperimentRow>();
   /** The `questions` of each row that was loaded from the file. */
   readonly #questions = new Map<string, readonly string[]>();
@@ -174,22 +156,22 @@ export class RowJournal {
   /**
    * Opens or creates a journal. Failed runs of this release are not loaded, so they are tried again.
    *
-   * @param path The file. Without one, the rows are kept only in memory, and have no curves.
    * @param outputs The other files of the experiment.
    * @param again Whether to discard earlier rows, and to replace results that have no journal.
    * @throws UserError (exit code 2) if one of the files exists without a journal.
    */
-  constructor(path?: string, outputs: readonly string[] = [], again = false) {
+  async open(path: string, outputs: readonly string[] = [], again = false): Promise<void> {
     this.#path = path;
-    if (path === undefined) return;
-    const header = again ? undefined : readHeader(path);
+    const { codeHash } = ownRelease();
+    const header = again ? undefined : await readHeader(path);
     if (header === undefined) {
       const existing = [...outputs, path].find((file) => existsSync(file));
       if (existing !== undefined && !again)
         throw usageError(`${existing} exists; choose another --out, or replace it with --again`);
-      writeOutput(path, headerLine(readCodeHash()), JOURNAL_OUTPUT);
+      writeOutput(path, headerLine(codeHash), JOURNAL_OUTPUT);
       return;
     }
+    const { journalHeader, journalLine, parseLine } = await import("./row_schemas.ts");
     const isOwn = header.otherRelease === undefined;
     this.otherRelease = header.otherRelease;
     this.#codeHashes.push(header.codeHash);
@@ -205,7 +187,6 @@ export class RowJournal {
         this.#remember(id, row, span);
       }
     }
-    const codeHash = readCodeHash();
     if (isOwn && this.#codeHashes.at(-1) !== codeHash) append(path, headerLine(codeHash));
   }
 
@@ -299,14 +280,6 @@ function append(path: string, text: string): LineSpan {
 
 function headerLine(codeHash: string): string {
   return `${JSON.stringify({ format: "hearsay-experiment", hearsay: VERSION, codeHash })}\n`;
-}
-
-function parseLine<T>(schema: z.ZodType<T>, text = ""): T | undefined {
-  try {
-    return schema.safeParse(JSON.parse(replaceControls(text))).data;
-  } catch {
-    return undefined;
-  }
 }
 
 /** The position of a line in a journal, in bytes. */

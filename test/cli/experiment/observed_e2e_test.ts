@@ -193,12 +193,13 @@ test("saves every round of long curves, draws few but the spike, and resumes fro
   }
 });
 
-test("keeps no curve in memory, and marks a round with missing reports", () => {
+test("keeps no curve in memory, and marks a round with missing reports", async () => {
   const { batches, factors } = planExperiment(
     { protocol: ["push-sum"] },
     { seeds: { first: 1, last: 1 } },
   );
-  const journal = new RowJournal(join(tempDirectory(), "out.jsonl"), [], false);
+  const journal = new RowJournal();
+  await journal.open(join(tempDirectory(), "out.jsonl"));
   const values = { error: 5 };
   const curve = [0, 2, 0].map((missingReports, round) => ({
     round,
