@@ -5,8 +5,7 @@
  */
 import { availableParallelism } from "node:os";
 import { inputFiles } from "../../coordinator/settings/files.ts";
-import { REPLAY_OUTPUT } from "../../lib/simulation/replay_file.ts";
-import { checkOutputs } from "../../lib/storage/write_output.ts";
+import { checkOutputs, REPLAY_OUTPUT } from "../../lib/storage/write_output.ts";
 import { isFaultSetting } from "../../coordinator/settings/faults.ts";
 import { InvalidValueError } from "../../lib/errors.ts";
 import { describeRule } from "../../lib/faults/describe.ts";

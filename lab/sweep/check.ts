@@ -6,7 +6,6 @@
 import { formatThousands, pluralize } from "../../lib/format.ts";
 import { describeCurrentRounds } from "../../lib/gossip/observation.ts";
 import { DETERMINISTIC, NO_ESCAPE } from "../../lib/simulation/exceptions.ts";
-import { writeReplay } from "../../lib/simulation/replay_file.ts";
 import type { Scenario } from "../../lib/simulation/scenario.ts";
 import { countSeeds, type Series } from "../../lib/simulation/seeds.ts";
 import { shrink, type Shrinker, type ShrunkScenario } from "../../lib/simulation/shrink.ts";
@@ -34,7 +33,7 @@ export interface CheckTarget<S, T extends JudgedTally = JudgedTally> extends Sim
   /** Describes the size of a scenario, such as "3 robots, 1 fault rule". */
   describeSize(scenario: S): string;
   /** Returns the content of the replay file that will be written to `path`. */
-  replayText(failure: ShrunkScenario<S>, path: string): string;
+  replayText(failure: ShrunkScenario<S>, path: string): string | Promise<string>;
 }
 
 interface SeedCheckOptions extends Pick<
@@ -99,7 +98,8 @@ export async function saveFailure<S>(
   failure: ShrunkScenario<S>,
   path: string,
 ): Promise<SavedFailure<S>> {
-  await writeReplay(path, target.replayText(failure, path));
+  const { writeReplay } = await import("../../lib/simulation/replay_file.ts");
+  await writeReplay(path, await target.replayText(failure, path));
   return { ...failure, path };
 }
 

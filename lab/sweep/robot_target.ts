@@ -8,8 +8,6 @@ import { formatThousands, pluralize } from "../../lib/format.ts";
 import { robotName } from "../../lib/ids.ts";
 import { usageError, type UserError } from "../../lib/platform/user_error.ts";
 import type { Violation } from "../../lib/simulation/outcome.ts";
-import { replayText } from "../../lib/simulation/replay_file.ts";
-import { scenarioReplayFormat } from "../../lib/simulation/scenario_replay.ts";
 import {
   hasWords,
   isAntiEntropy,
@@ -17,7 +15,6 @@ import {
   type ProtocolChoice,
 } from "../../robots/protocols/choice.ts";
 import { compileProtocol, type ProtocolSource } from "../../robots/protocols/compile.ts";
-import { robotScenario } from "../replay/scenario_schema.ts";
 import { ROBOT_SHRINKER } from "../replay/shrinker.ts";
 import type { RobotScenario } from "../simulator/scenario.ts";
 import { scenarioOf } from "../simulator/series.ts";
@@ -47,12 +44,18 @@ export function robotTarget(
     scenarioOf: (seed) => scenarioOf({ ...series, seed }, 0),
     checkResult: (result) => checkProtocolResult(base, result, repeatCommand),
     describeSize,
-    replayText: ({ scenario, violation, trace }, path) =>
-      replayText(scenarioReplayFormat(robotScenario), {
-        scenario: recordProtocol(scenario, protocolSource, path),
+    async replayText({ scenario, violation, trace }, path) {
+      // Only a failure needs these modules, which load zod.
+      const { replayText } = await import("../../lib/simulation/replay_file.ts");
+      const { scenarioReplayFormat } = await import("../../lib/simulation/scenario_replay.ts");
+      const { robotScenario } = await import("../replay/scenario_schema.ts");
+      const recorded = recordProtocol(scenario, protocolSource, path);
+      return replayText(scenarioReplayFormat(robotScenario), {
+        scenario: recorded,
         violation,
         trace,
-      }),
+      });
+    },
   };
 }
 

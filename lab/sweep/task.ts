@@ -8,6 +8,8 @@ import type { ObservedRound } from "../../lib/gossip/observation.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { Scenario } from "../../lib/simulation/scenario.ts";
 import type { Series } from "../../lib/simulation/seeds.ts";
+import type { RobotScenario } from "../simulator/scenario.ts";
+import type { RecordedSimulation } from "./record.ts";
 
 export type SimulationTask =
   /**
@@ -21,12 +23,12 @@ export type SimulationTask =
       readonly count: number;
     }
   /** With `checked: false`, a program runs only once, instead of being checked for nondeterminism. */
+  | { readonly kind: "one"; readonly scenario: Scenario; readonly checked?: boolean }
+  /** Records a run. If `withoutShow` is given, the protocol's `show` must not change that outcome. */
   | {
-      readonly kind: "one";
-      readonly scenario: Scenario;
-      readonly checked?: boolean;
-      /** Whether to call the protocol's `show`, and check that it has no effect. */
-      readonly checksShow?: boolean;
+      readonly kind: "record";
+      readonly scenario: RobotScenario;
+      readonly withoutShow: SimulationOutcome | undefined;
     }
   /** Runs one seed without checkers. The tasks of one worker may use different protocols. */
   | {
@@ -44,6 +46,7 @@ export type SeedRun = readonly [Pick<Scenario, "seed" | "plan">, SimulationOutco
 export type TaskResult =
   | { readonly kind: "seeds"; readonly runs: readonly SeedRun[] }
   | { readonly kind: "one"; readonly outcome: SimulationOutcome }
+  | { readonly kind: "record"; readonly recorded: RecordedSimulation }
   | { readonly kind: "measure"; readonly outcome: SimulationOutcome };
 
 /** The rounds that were observed since the last such message. They survive the worker's termination. */

@@ -56,9 +56,14 @@ async function perform(task: SimulationTask): Promise<void> {
 async function run(task: SimulationTask): Promise<TaskResult> {
   if (task.kind === "seeds") return runSeeds(task.series, task.first, task.count);
   if (task.kind === "one") {
-    const { scenario, checked = true, checksShow } = task;
-    const settings = { ...options, checked, ...(checksShow && { checksShow, onShown() {} }) };
-    return { kind: "one", outcome: await trialAsync(scenario, simulate, settings) };
+    const { scenario, checked = true } = task;
+    return { kind: "one", outcome: await trialAsync(scenario, simulate, { ...options, checked }) };
+  }
+  if (task.kind === "record") {
+    const { recordSimulation } = await import("./record.ts");
+    const { scenario, withoutShow } = task;
+    const settings = { ...options, ...(withoutShow && { checksShow: true, withoutShow }) };
+    return { kind: "record", recorded: await recordSimulation(scenario, simulate, settings) };
   }
   const setup = scenarioOf(task.series, task.seed) as RobotScenario;
   const { untilCoverage } = task;

@@ -11,7 +11,7 @@ import { quote } from "../format.ts";
 import { isObject, parseJson, replaceControls, stringifyJson } from "../json.ts";
 import { tryParsePlan } from "../faults/parse_plan.ts";
 import { PROGRAM_RULE_KINDS, RULE_KINDS, type RuleKind } from "../faults/plan.ts";
-import { type OutputKind, writeOutput } from "../storage/write_output.ts";
+import { REPLAY_OUTPUT, writeOutput } from "../storage/write_output.ts";
 import { VERSION } from "../platform/version.ts";
 
 /** File format version. All other versions are rejected. */
@@ -179,11 +179,6 @@ function formatJson(value: unknown, indent = ""): string {
   if (lines.length === 0) return `${open}${close}`;
   return `${open}\n${lines.map((line) => deeper + line).join(",\n")}\n${indent}${close}`;
 }
-
-export const REPLAY_OUTPUT: OutputKind = {
-  name: "a replay file",
-  matches: (start) => /^\{\s*"version":\s*\d+,\s*"kind":\s*"(scenario|test)"/.test(start),
-};
 
 /**
  * Writes a replay file. Creates the parent directory (non-recursively) if it is missing.

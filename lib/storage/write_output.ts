@@ -48,6 +48,11 @@ export const PAGE_OUTPUT: OutputKind = {
   matches: (start) => /^<!doctype html>.*<title>[^<]* · hearsay<\/title>/s.test(start),
 };
 
+export const REPLAY_OUTPUT: OutputKind = {
+  name: "a replay file",
+  matches: (start) => /^\{\s*"version":\s*\d+,\s*"kind":\s*"(scenario|test)"/.test(start),
+};
+
 /** An output's path, unless the user has not asked for it, and its kind. */
 export type PlannedOutput = readonly [path: string | undefined, kind: OutputKind];
 

@@ -124,13 +124,27 @@ test.each([
   [["--version"], []],
   [["help", "check"], ["check"]],
 ])("hearsay with the arguments %j loads only the commands %j", async (args, expected) => {
-  const cwd = directoryWith({
-    "trace.cjs": `require("node:module").registerHooks({
-      load(url, context, next) { console.log(url); return next(url, context); },
-    });`,
-  });
-  const { stdout } = await hearsay(args, { cwd, env: { NODE_OPTIONS: "--require ./trace.cjs" } });
+  const stdout = await withLoadedModules(args);
   expect(stdout).toContain("/cli/main.ts");
   const directories = stdout.match(/(?<=\/cli\/)(?!shared)\w+(?=\/\w+\.ts$)/gm);
   expect([...new Set(directories)]).toEqual(expected);
 });
+
+test.each(["sim", "experiment --seeds 1"])(
+  "hearsay %s loads no validator, codec or simulator on its main thread",
+  async (line) => {
+    const stdout = await withLoadedModules(line.split(" "));
+    expect(stdout).toContain("/lab/sweep/sim_thread.ts");
+    expect(stdout.match(/\/zod\/|\/protobufjs\/|\/simulator\/simulate\.ts/)).toBeNull();
+  },
+);
+
+/** Returns the output of a command, with a line for each module that its main thread loads. */
+async function withLoadedModules(args: string[]): Promise<string> {
+  const cwd = directoryWith({
+    "trace.cjs": `if (require("node:worker_threads").isMainThread) require("node:module").registerHooks({
+      load(url, context, next) { console.log(url); return next(url, context); },
+    });`,
+  });
+  return (await hearsay(args, { cwd, env: { NODE_OPTIONS: "--require ./trace.cjs" } })).stdout;
+}

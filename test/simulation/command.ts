@@ -48,8 +48,7 @@ import {
 } from "./deployment/deployment_scenario.ts";
 import { DEPLOYMENT_SHRINKER } from "./deployment/shrink_deployment.ts";
 import { OPERATIONS_COUNTER } from "./deployment/workload.ts";
-import { REPLAY_OUTPUT } from "../../lib/simulation/replay_file.ts";
-import { checkOutputs } from "../../lib/storage/write_output.ts";
+import { checkOutputs, REPLAY_OUTPUT } from "../../lib/storage/write_output.ts";
 
 const SCRIPT = "npm run simulate --";
 

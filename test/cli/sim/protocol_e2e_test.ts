@@ -274,6 +274,13 @@ describe("a mistake in a protocol", () => {
     },
   );
 
+  test("is reported if its show loops forever in a report", LONG, async () => {
+    writeProtocol("return { show() { for (;;); } };", false);
+    const { code, stderr } = await run("--protocol mine.js --report run.html");
+    expect(code).toBe(2);
+    expect(stderr).toMatch(/in show, one call has not returned for 10 s .* --report run.html/);
+  });
+
   test("gets a hint if the robots' copies of its top level fill the memory", async () => {
     writeProtocol("return { isIdle: () => index.length > 0 };");
     editProtocol("export default", "const index = Array(100_000).fill(0); export default");

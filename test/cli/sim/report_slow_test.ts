@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
 
 import { enterTempDirectory, fake, scriptFlags, sim } from "./fixture.ts";
@@ -12,6 +12,32 @@ test.for([
   const args = [...`${options} --jobs 1 --json`.split(" "), ...scriptFlags({ throwAt: 1 })];
   const { measurements, deliveries, observation } = JSON.parse((await sim(args, fake)).stdout);
   expect({ measurements, deliveries, observation }).toEqual({ [part]: null });
+});
+
+test.for([
+  ["--protocol show.js", 1],
+  ["--report run.html", 2],
+  ["--report run.html --protocol rumor", 2],
+  ["--report run.html --protocol plain.js", 2],
+  ["--report run.html --protocol show.js", 2],
+  // Only the first run keeps the robots of a cluster of this size in tables.
+  ["--report run.html --protocol show.js --robots 1000", 2],
+] as const)("sim %s simulates %i times", async ([options, count]) => {
+  enterTempDirectory();
+  const protocol = (handler: string): string => `export default {
+    parameters: { rounds: 2 },
+    observe: () => (reports) => ({ up: reports.size }),
+    start: (robot) => ({
+      onTick: () => robot.send(robot.randomNeighbors(1)[0], "ping"),
+      report: () => 1,
+      ${handler}
+    }),
+  };`;
+  writeFileSync("plain.js", protocol(""));
+  writeFileSync("show.js", protocol("show: () => ({ value: robot.id })"));
+  const simulator = new URL("counting_simulator.ts", import.meta.url);
+  expect(await sim(options.split(" "), { simulator })).toMatchObject({ code: 0 });
+  expect(readFileSync("runs.log", "utf8")).toBe("run\n".repeat(count));
 });
 
 test("a plain summary has at most eight lines, and its next steps work", async () => {

@@ -14,6 +14,7 @@ import { verdictOf } from "../../../results/verdict.ts";
 import type { SimulationStep } from "../../../lab/simulator/step.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
+import { recordSimulation } from "../../../lab/sweep/record.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { toWordSet } from "../../../lib/knowledge.ts";
@@ -65,7 +66,8 @@ async function realRun(flags: string, ...more: string[]) {
 
 async function simulatedRun(scenario: RobotScenario): Promise<Page> {
   const file = join(tempDirectory(), "report.html");
-  await writeSimulationPage(scenario, simulate, file, "hearsay sim", new GossipTally(scenario));
+  const recorded = await recordSimulation(scenario, simulate);
+  await writeSimulationPage(scenario, recorded, file, "hearsay sim", new GossipTally(scenario));
   return open(file);
 }
 

@@ -1,0 +1,95 @@
+/**
+ * Runs one scenario for a report, a trace or a replay.
+ *
+ * @module
+ */
+import { getHeapStatistics } from "node:v8";
+import { PROTOCOL_ERROR } from "../../lib/simulation/exceptions.ts";
+import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
+import type { SimulationTask } from "../../lab/sweep/task.ts";
+import { SimThread, type SimThreadOptions, WorkerExitError } from "../../lab/sweep/sim_thread.ts";
+import { crashFailure, protocolFailure } from "../../lab/sweep/robot_target.ts";
+import type { SimulateAsync } from "../../lab/sweep/trial.ts";
+import type { RobotScenario } from "../../lab/simulator/scenario.ts";
+import { isAntiEntropy } from "../../robots/protocols/choice.ts";
+import { compileProtocol } from "../../robots/protocols/compile.ts";
+import { ProtocolError } from "../../robots/protocols/runner.ts";
+import { DETAILED_ROBOTS_MAX } from "../../lab/replay/run_recording.ts";
+import type { GossipTally } from "../../results/gossip_tally.ts";
+import { writeSimulationPage } from "./page.ts";
+
+/** A single run, and what its report shows besides it. */
+export interface SingleRun {
+  readonly scenario: RobotScenario;
+  readonly thread: SimThreadOptions;
+  /** The command that repeats an error of the protocol. */
+  readonly repeatCommand: string;
+  readonly report: { path: string; command: string; tally: GossipTally } | undefined;
+}
+
+/**
+ * Writes the report of a run, if it has one, from a recording in a worker.
+ *
+ * @param outcome The outcome of the run without `show`. A protocol file must give the same with it.
+ * @throws UserError (exit code 2) if the protocol fails, which leaves nothing to report.
+ */
+export async function writeReport(run: SingleRun, outcome?: SimulationOutcome): Promise<void> {
+  const { scenario, thread, report } = run;
+  if (report === undefined) return;
+  const isShown = thread.protocolSource !== undefined && scenario.robots <= DETAILED_ROBOTS_MAX;
+  const task = { kind: "record", scenario, withoutShow: isShown ? outcome : undefined } as const;
+  const { recorded } = await performMuted<"record">(run, task, isShown ? "in show, " : "");
+  const [first] = recorded.outcome.violations;
+  if (first?.checker === PROTOCOL_ERROR) throw protocolFailure(first.what, run.repeatCommand);
+  await writeSimulationPage(scenario, recorded, report.path, report.command, report.tally);
+}
+
+/**
+ * Writes the report of a run, and returns a function that simulates on this thread, as a trace
+ * requires. This thread could not report an infinite loop or a full heap, so a worker tries a
+ * protocol's scenario first.
+ *
+ * @throws UserError (exit code 2) if that worker dies, or if an error leaves nothing to report.
+ */
+export async function prepareLocalRun(run: SingleRun): Promise<SimulateAsync<RobotScenario>> {
+  const { scenario, thread, repeatCommand } = run;
+  const isSafe = isAntiEntropy(scenario.protocol) || isSafeOnThisThread(thread);
+  const trial = isSafe ? undefined : await performMuted<"one">(run, { kind: "one", scenario });
+  await writeReport(run, trial?.outcome);
+  const { loadSimulator } = await import("../../lab/sweep/load_simulator.ts");
+  const { simulate } = await loadSimulator(thread.simulator?.href);
+  if (isSafe) return simulate;
+  const protocolModule = thread.protocolSource && compileProtocol(thread.protocolSource);
+  return async (each, settings) => {
+    try {
+      return await simulate(each, { ...settings, protocolModule });
+    } catch (error) {
+      if (error instanceof ProtocolError)
+        error.message = protocolFailure(error.message, repeatCommand).message;
+      throw error;
+    }
+  };
+}
+
+/** @throws UserError (exit code 2) if the worker dies. Its reason then starts with `place`. */
+async function performMuted<K extends SimulationTask["kind"]>(
+  { scenario, thread: options, repeatCommand }: SingleRun,
+  task: Extract<SimulationTask, { readonly kind: K }>,
+  place = "",
+) {
+  const thread = new SimThread({ ...options, isMuted: true });
+  try {
+    return await thread.perform<K>(task);
+  } catch (error) {
+    if (!(error instanceof WorkerExitError)) throw error;
+    throw crashFailure(scenario.protocol.name, place + error.message, repeatCommand);
+  } finally {
+    await thread.terminate();
+  }
+}
+
+/** Returns whether a run has only built-in code, which cannot hang, and fits into the free heap. */
+function isSafeOnThisThread({ simulator, protocolSource, heapMb }: SimThreadOptions): boolean {
+  if (simulator !== undefined || protocolSource !== undefined || heapMb === undefined) return false;
+  return heapMb * 2 ** 20 <= getHeapStatistics().total_available_size;
+}
