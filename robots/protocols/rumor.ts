@@ -57,7 +57,8 @@ const rumor: Protocol<RumorParameters> = {
           else hot.delete(word);
         }
       },
-      isIdle: () => hot.size === 0 || robot.neighbors.length === 0,
+      // On a complete graph, `neighbors` is a long list that is built only if it is read.
+      isIdle: () => hot.size === 0 || (robot.robotCount === 1 && robot.neighbors.length === 0),
       // The paper names the states after those of an epidemic.
       show() {
         if (hot.size > 0) return { value: "infected" };
