@@ -186,7 +186,10 @@ const swim: Protocol<SwimParameters, SwimData, SwimReport> = {
           endProbe(probe, "answered");
         }
       },
-      report: () => ({ startedMs, probeCount, misses, ...members.report() }),
+      report() {
+        const { suspects, dead, expired, expiredAgesMs } = members.report();
+        return { startedMs, probeCount, misses, suspects, dead, expired, expiredAgesMs };
+      },
       show() {
         const { suspects, dead } = members.report();
         if (suspects.length > 0) return { value: "suspects a peer", links: suspects };
@@ -245,7 +248,7 @@ export default swim;
 function createMembership(robot: ProtocolRobot<SwimData>, parameters: SwimParameters) {
   // A robot without an entry is alive in incarnation 0.
   const latest = new Map<number, Update>();
-  const suspicions = new Map<number, { sinceMs: number; accusers: Set<number> }>();
+  const suspicions = new Map<number, { sinceMs: number; lastsMs: number; accusers: Set<number> }>();
   const outbox = new Map<number, { update: Update; sends: number }>();
   const expiredSinceMs = new Map<number, number>();
 
@@ -259,6 +262,12 @@ function createMembership(robot: ProtocolRobot<SwimData>, parameters: SwimParame
     return latest.get(id) ?? { id, status: ALIVE, incarnation: 0, author: id };
   }
 
+  /** Returns the time after which a suspicion with this many accusers becomes a verdict. */
+  function suspicionMs(accusers: number): number {
+    const doubt = accusersMax > 1 ? 1 - Math.log(accusers) / Math.log(accusersMax) : 0;
+    return confirmedMs * (1 + doubt * (unconfirmedMult - 1));
+  }
+
   function merge(update: Update): void {
     const { id, status, incarnation, author } = update;
     const known = get(id);
@@ -266,14 +275,18 @@ function createMembership(robot: ProtocolRobot<SwimData>, parameters: SwimParame
     if (precedence < 0) return;
     if (precedence === 0) {
       // A repeated update is news only if it confirms a suspicion.
-      const accusers = suspicions.get(id)?.accusers;
-      if (!accusers || accusers.has(author) || accusers.size >= accusersMax) return;
+      const suspicion = suspicions.get(id);
+      if (!suspicion) return;
+      const { accusers } = suspicion;
+      if (accusers.size >= accusersMax || accusers.has(author)) return;
       accusers.add(author);
+      suspicion.lastsMs = suspicionMs(accusers.size);
     } else if (id === robot.id && status !== ALIVE) {
       merge({ id, status: ALIVE, incarnation: incarnation + 1, author: id });
       return;
     } else if (status === SUSPECT) {
-      suspicions.set(id, { sinceMs: robot.nowMs, accusers: new Set([author]) });
+      const accusers = new Set([author]);
+      suspicions.set(id, { sinceMs: robot.nowMs, lastsMs: suspicionMs(1), accusers });
     } else {
       suspicions.delete(id);
     }
@@ -290,9 +303,9 @@ function createMembership(robot: ProtocolRobot<SwimData>, parameters: SwimParame
     merge,
     declare,
     expireSuspicions(): void {
-      for (const [id, { sinceMs, accusers }] of suspicions) {
-        const doubt = accusersMax > 1 ? 1 - Math.log(accusers.size) / Math.log(accusersMax) : 0;
-        if (robot.nowMs - sinceMs < confirmedMs * (1 + doubt * (unconfirmedMult - 1))) continue;
+      const { nowMs } = robot;
+      for (const [id, { sinceMs, lastsMs }] of suspicions) {
+        if (nowMs - sinceMs < lastsMs) continue;
         expiredSinceMs.set(id, sinceMs);
         declare(id, DEAD);
       }
@@ -306,22 +319,23 @@ function createMembership(robot: ProtocolRobot<SwimData>, parameters: SwimParame
     /** Returns the updates for one message, preferring those that were sent least often. */
     takeUpdates(to: number): Update[] {
       const entries = [...outbox.values()].sort((a, b) => a.sends - b.sends);
-      const updates = new Set<Update>();
+      const updates: Update[] = [];
       for (const entry of entries.slice(0, UPDATES_PER_MESSAGE_MAX)) {
-        updates.add(entry.update);
+        updates.push(entry.update);
         entry.sends += 1;
         if (entry.sends === sendsMax) outbox.delete(entry.update.id);
       }
       // After a restart or a partition, the recipient may have missed an accusation against itself,
       // or this robot's refutation.
-      for (const id of [to, robot.id]) if (latest.has(id)) updates.add(get(id));
-      return [...updates];
+      for (const update of [latest.get(to), latest.get(robot.id)])
+        if (update && !updates.includes(update)) updates.push(update);
+      return updates;
     },
     report: () => ({
       suspects: [...suspicions.keys()],
-      dead: [...latest.keys()].filter((id) => get(id).status === DEAD),
+      dead: [...latest.values()].filter(({ status }) => status === DEAD).map(({ id }) => id),
       expired: [...expiredSinceMs.keys()],
-      expiredAgesMs: Array.from(expiredSinceMs.values(), (ms) => Math.round(robot.nowMs - ms)),
+      expiredAgesMs: [...expiredSinceMs.values()].map((ms) => Math.round(robot.nowMs - ms)),
     }),
   };
 }
