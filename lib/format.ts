@@ -19,10 +19,13 @@ export const DAY_MS: number = 24 * UNIT_MS.h;
 
 const DURATION = /^((?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?)(ms|s|m|h)?$/;
 
+/** The formats of `formatFixed` by their decimals. Creating one takes 30 times as long as using it. */
+const fixedFormats: Intl.NumberFormat[] = [];
+
 /** Formats a number with thousands separators and exactly `decimals` decimals: `1,234.50`. */
 export function formatFixed(value: number, decimals: number): string {
   const digits = { minimumFractionDigits: decimals, maximumFractionDigits: decimals };
-  return value.toLocaleString("en-US", digits);
+  return (fixedFormats[decimals] ??= new Intl.NumberFormat("en-US", digits)).format(value);
 }
 
 /** Formats a number with thousands separators: `1,234,567`. */

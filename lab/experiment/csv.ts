@@ -119,7 +119,9 @@ export function* curvesCsv(
       const run = [...Object.values(batch.combination.cells), batch.mode, seed, status];
       const curve = unfinished?.curve ?? journal.readCurve(batch, seed);
       const [, ...rows] = curveCells({ names, curve });
-      yield formatCsv(rows.map((cells) => [...run, ...cells]));
+      // A curve has only finite numbers, which need no escaping.
+      const start = formatCsv([run]).slice(0, -1);
+      yield rows.map((cells) => `${start},${cells.join()}\n`).join("");
     }
   }
 }

@@ -49,7 +49,7 @@ async function perform(task: SimulationTask): Promise<void> {
   // Flush the output of the user's code, because the worker may be terminated once it has reported.
   if (protocolSource ?? simulator)
     for (const stream of [process.stdout, process.stderr])
-      await new Promise((resolve) => stream.write("", resolve));
+      if (stream.writableLength > 0) await new Promise((resolve) => stream.write("", resolve));
   parentPort!.postMessage(report, []);
 }
 
