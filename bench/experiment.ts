@@ -1,12 +1,12 @@
 /**
- * Measures the whole `hearsay experiment` command for one large run, including its startup and its
- * output files.
+ * Measures the whole `hearsay experiment` command, including its startup and its output files.
  *
- * For averaging, the floor is a plain loop that runs the same protocol file, and only delivers messages.
+ * Averaging has an ordinary size and many seeds. Its floor is a plain loop that runs the same protocol
+ * file, and only delivers messages.
  *
- * For anti-entropy, the floor is a process that only calls `simulate()` without checkers. Its protocol
- * file sends the same messages as the built-in push-pull exchange, so the difference is the cost of the
- * interface.
+ * Anti-entropy has one large run. Its floor is a process that only calls `simulate()` without checkers.
+ * Its protocol file sends the same messages as the built-in push-pull exchange, so the difference is the
+ * cost of the interface.
  *
  * This module also compares the workers of `--queue` with the command's own threads.
  *
@@ -41,26 +41,32 @@ export const simulator: Benchmark = {
   description: "a protocol file vs. a plain loop that runs it",
   headlineRowCount: 1,
   async run({ quick, progress }) {
-    const robots = quick ? 1000 : 50_000;
-    const protocol = `--protocol=${AVERAGE_FILE}`;
-    progress(`${figure(robots)} robots`);
+    const robots = quick ? 100 : 1000;
+    const seeds = quick ? 2 : 50;
+    const size = `${figure(robots)} robots, ${seeds} seeds`;
+    const options = [`--protocol=${AVERAGE_FILE}`, "--jobs=1"];
+    progress(size);
     // The first command fills the compile cache.
-    await runExperiment([protocol, "--robots=10"]);
+    await runExperiment(options);
     const { ours, loop } = await interleave(
       quick ? 1 : 5,
       {
-        ours: () => cpuSecondsOf(() => runExperiment([protocol, `--robots=${robots}`])),
+        ours: () =>
+          cpuSecondsOf(() => runExperiment([...options, `--robots=${robots}`, `--seeds=${seeds}`])),
         loop: () =>
-          cpuSecondsOf(async () => execFileSync(process.execPath, [PLAIN_LOOP, `${robots}`])),
+          cpuSecondsOf(async () =>
+            execFileSync(process.execPath, [PLAIN_LOOP, `${robots}`, `${seeds}`]),
+          ),
       },
       { skipWarmUp: true },
     );
     const row = {
-      label: `CPU for 30 rounds of averaging, ${figure(robots)} robots`,
+      label: `CPU for 30 rounds of averaging, ${size}`,
       ours: `${figure(median(ours))} s`,
       baseline: `${figure(median(loop))} s plain loop`,
       ...ratio(ours, loop),
-      target: atMost(1.9),
+      // The goal is half of the CPU that PeerSim needs, which is about 3.2 times the loop's.
+      target: atMost(1.6),
     };
     return { rows: [row] };
   },
