@@ -10,7 +10,8 @@ import { InvalidValueError } from "../../lib/errors.ts";
 import { isObject } from "../../lib/json.ts";
 import type { ProtocolModule } from "../../robots/protocols/choice.ts";
 import { bindGlobals } from "../../robots/protocols/file_globals.ts";
-import { describeLoadError, translateFile } from "../../robots/protocols/file_syntax.ts";
+import { describeLoadError, Translation } from "../../robots/protocols/file_syntax.ts";
+import { shareClasses } from "../../robots/protocols/shared_classes.ts";
 
 /** The TypeScript syntax that Sucrase accepts but Node.js refuses, by the type of its node. */
 const UNSUPPORTED_SYNTAX = new Map<unknown, string>([
@@ -37,13 +38,9 @@ const CONSOLE_MESSAGES_MAX = 5000;
 export function compileDraft(name: string, text: string): ProtocolModule {
   try {
     const javaScript = stripTypes(text);
-    const { code } = translateFile({
-      name,
-      text,
-      javaScript,
-      isMain: true,
-      resolve: refuseFile,
-    });
+    const file = new Translation({ name, text, javaScript, isMain: true, resolve: refuseFile });
+    shareClasses([file]);
+    const code = file.toFunctionBody();
     const run = bindGlobals(code, limitedConsole(), (body, parameters) =>
       // Unlike `new Function`, an indirect eval adds no lines before the body.
       // oxlint-disable-next-line no-eval

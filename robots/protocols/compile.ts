@@ -1,6 +1,7 @@
 /**
  * Compiles a protocol file into a function that each robot calls for itself. With `import`, the robots
  * of a process would share the file's variables, which would also survive their restarts.
+ * Only classes without state are shared: see shared_classes.ts.
  *
  * @module
  */

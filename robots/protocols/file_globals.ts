@@ -12,6 +12,10 @@ import { createCopyFunctions } from "./robot_copies.ts";
 /** Runs a file's code with fresh variables, given the namespaces of the files that come before it. */
 export type FileFunction = (files: readonly unknown[]) => unknown;
 
+type Class = { readonly prototype: object };
+
+const NO_CLASSES = { __proto__: null };
+
 const USE_RANDOM = "use robot.random()";
 const USE_TICKS = "read robot.nowMs, and act in onTick";
 const USE_ARGUMENTS = "use only the robot, parameters and variables";
@@ -42,7 +46,7 @@ const FORBIDDEN_GLOBALS = {
 /**
  * Returns a function that runs a file's code with fresh variables and the replaced globals.
  *
- * @param code The result of `translateFile`.
+ * @param code The body from a `Translation`.
  * @param console The console to which the file logs.
  * @param compile Creates a non-strict function, whose stack frames have the line numbers of `body`.
  */
@@ -51,6 +55,7 @@ export function bindGlobals(
   console: Console,
   compile: (body: string, parameters: string[]) => unknown,
 ): FileFunction {
+  const classes = new WeakMap<object, object>();
   const globals: Record<string, unknown> = {
     Math: Object.freeze(
       Object.create(Math, { random: { value: forbid("Math.random", USE_RANDOM) } }),
@@ -58,6 +63,14 @@ export function bindGlobals(
     console,
     // All robots and runs of a process share the built-in protocols.
     __builtIns: deepFreeze({ ...builtIns }),
+    /** Returns the classes that shared_classes.ts keeps for `key`. The first that are offered stay. */
+    __sharedClasses(key: object, offered?: Record<string, Class>): object {
+      if (offered && !classes.has(key)) {
+        Object.values(offered).forEach(freezeClass);
+        classes.set(key, { __proto__: null, ...offered });
+      }
+      return classes.get(key) ?? NO_CLASSES;
+    },
     ...createCopyFunctions(),
   };
   for (const [key, advice] of Object.entries(FORBIDDEN_GLOBALS)) globals[key] = forbid(key, advice);
@@ -77,6 +90,24 @@ export function deepFreeze<T>(root: T): T {
       if (Object(child) === child) pending.push(child);
   }
   return root;
+}
+
+/** Makes any change of a shared class that its syntax does not show an error instead of a leak. */
+function freezeClass(shared: Class): void {
+  for (const object of [shared, shared.prototype]) {
+    for (const key of Reflect.ownKeys(object)) {
+      const { value, enumerable, ...flags } = Object.getOwnPropertyDescriptor(object, key)!;
+      if (!flags.writable || !flags.configurable || key === "constructor") continue;
+      // The value of a static field may be a global.
+      if (object !== shared || !enumerable) Object.freeze(value);
+      // An instance could not override a frozen method by assignment, as in `this.m = this.m.bind(this)`.
+      function set(this: object, own: unknown): void {
+        Object.defineProperty(this, key, { ...flags, enumerable: true, value: own });
+      }
+      Object.defineProperty(object, key, { get: (): unknown => value, set });
+    }
+    Object.freeze(object);
+  }
 }
 
 /** Returns a stand-in for a global, which throws on any use. */

@@ -3,7 +3,7 @@
  * playground share these rules, so this module must not depend on Node.js.
  *
  * The body reads the namespaces of other files from `__files`, and that of the built-in protocols from
- * `__builtIns`. file_globals.ts provides these variables, and the two functions of robot_copies.ts.
+ * `__builtIns`. file_globals.ts provides these variables, `__sharedClasses`, and the two functions of robot_copies.ts.
  *
  * @module
  */
@@ -20,8 +20,9 @@ import {
 } from "acorn";
 import { type LocatedProblem, problemAt } from "./choice.ts";
 import { formatList, quote } from "../../lib/format.ts";
-import { isObject } from "../../lib/json.ts";
 import * as entryPoint from "./mod.ts";
+import { ANY_CLASS, type ParsedFile } from "./shared_classes.ts";
+import { namesIn, pathOf, type Place, placesIn } from "./syntax_tree.ts";
 
 /** A variable that a file exports or imports. */
 export interface ExportedBinding {
@@ -29,6 +30,8 @@ export interface ExportedBinding {
   readonly origin: string;
   /** Whether its file may assign to it, so that an importer cannot keep a copy of its value. */
   readonly isLive: boolean;
+  /** Its name in the file that declares it, unless it is frozen. */
+  readonly variable?: string | undefined;
 }
 
 /** A file that has been loaded for an import. */
@@ -60,7 +63,14 @@ const BUILT_INS_SPECIFIER = "hearsay/protocol";
 const DEFAULT_EXPORT = "__default";
 
 /** The variables that translated code uses, which a file's own would hide or collide with. */
-const RESERVED_NAMES = [DEFAULT_EXPORT, "__files", "__builtIns", "__copySource", "__linkCopy"];
+const RESERVED_NAMES = [
+  DEFAULT_EXPORT,
+  "__files",
+  "__builtIns",
+  "__copySource",
+  "__linkCopy",
+  "__sharedClasses",
+];
 
 /** An error that may have a position, as those of acorn do. */
 interface LocatedError extends Error {
@@ -79,23 +89,11 @@ interface Namespace {
   readonly exports: ReadonlyMap<string, ExportedBinding>;
 }
 
+type Edit = { start: number; end: number; text: string };
+
 type ModuleRequest = ImportDeclaration | ExportNamedDeclaration | ExportAllDeclaration;
 
-/**
- * Replaces a module's imports with variables and its exports with a return statement, and keeps the
- * line numbers.
- *
- * @throws Error for {@linkcode describeLoadError}.
- */
-export function translateFile(input: TranslationInput): {
-  code: string;
-  exports: ReadonlyMap<string, ExportedBinding>;
-} {
-  const translation = new Translation(input);
-  return { code: translation.toFunctionBody(), exports: translation.exports };
-}
-
-/** Describes an error from stripping types or from {@linkcode translateFile}, with its line. */
+/** Describes an error from stripping types or from a {@linkcode Translation}, with its line. */
 export function describeLoadError(error: unknown, path: string): LocatedProblem {
   if (error instanceof ProtocolLoadError) return { text: error.message };
   const { message, stack = "", loc } = error as LocatedError;
@@ -105,11 +103,16 @@ export function describeLoadError(error: unknown, path: string): LocatedProblem 
   return line === undefined ? { text: problem } : problemAt(problem, path, Number(line));
 }
 
-class Translation {
+/** Replaces a module's imports with variables and its exports with a return statement, on the same lines. */
+export class Translation implements ParsedFile {
+  readonly places: readonly Place[];
+  readonly stateful: string[];
   readonly exports = new Map<string, Reference>();
   readonly #input: TranslationInput;
   readonly #script: string;
-  readonly #edits: { start: number; end: number; text: string }[] = [];
+  readonly #edits: Edit[] = [];
+  /** The edits of shared_classes.ts, which enclose those at the same offset. */
+  readonly #insertions: Edit[] = [];
   /** The names that are assigned anywhere, except for those of top-level constants. */
   readonly #assigned = new Set<string>();
   readonly #imports = new Map<string, Reference>();
@@ -117,17 +120,30 @@ class Translation {
   readonly #locals = new Map<string, string>();
   /** The sources of `export *`. */
   readonly #stars: Namespace[] = [];
+  /** The variable in `export default name`, if any. */
+  #defaultVariable: string | undefined;
+  readonly #result: string;
 
+  /** @throws Error for {@linkcode describeLoadError}. */
   constructor(input: TranslationInput) {
     this.#input = input;
     this.#script = input.javaScript.replace(/^#!/, "//");
     const options = { ecmaVersion: "latest", sourceType: "module", locations: true } as const;
     const program = parse(this.#script, options);
-    this.#visit(program);
+    this.places = placesIn(program);
+    for (const { node } of this.places) this.#visit(node);
+    this.stateful = [...this.#assigned];
     // A live import is slow, so an inner variable with the name of a constant must not cause one.
     for (const name of program.body.flatMap(constantsIn)) this.#assigned.delete(name);
     for (const node of program.body) this.#translateStatement(node);
     this.#completeExports();
+    this.#result = this.#exportedValue();
+    for (const [name, { variable = name }] of this.#imports)
+      if (variable !== name) this.stateful.push(name, variable);
+  }
+
+  insert(offset: number, text: string): void {
+    this.#insertions.push({ start: offset, end: offset, text });
   }
 
   toFunctionBody(): string {
@@ -136,14 +152,14 @@ class Translation {
     const constants = imports
       .filter(([, { isLive }]) => !isLive)
       .map(([name, { code }]) => `const ${name} = ${code}; `);
-    const body = `"use strict"; ${constants.join("")}${this.#editedScript()}\n;return ${this.#result()};`;
+    const body = `"use strict"; ${constants.join("")}${this.#editedScript()}\n;return ${this.#result};`;
     const live = imports.filter(([, { isLive }]) => isLive);
     if (live.length === 0) return body;
     // Only `with` can make a variable call a getter, and it is allowed only around strict code.
     return `with (${objectLiteral(live)}) return (function () { ${body} })();`;
   }
 
-  #result(): string {
+  #exportedValue(): string {
     if (!this.#input.isMain)
       return objectLiteral([...this.exports].toSorted(([a], [b]) => (a < b ? -1 : 1)));
     const exported = this.exports.get("default");
@@ -154,7 +170,7 @@ class Translation {
   #editedScript(): string {
     let result = "";
     let offset = 0;
-    for (const { start, end, text } of this.#edits.toSorted(
+    for (const { start, end, text } of [...this.#insertions, ...this.#edits].toSorted(
       (a, b) => a.start - b.start || a.end - b.end,
     )) {
       const lineBreaks = this.#script.slice(start, end).replaceAll(/./g, "");
@@ -168,25 +184,22 @@ class Translation {
     this.#edits.push({ start, end, text });
   }
 
-  /** Checks a syntax tree, notes its assignments, and rewrites whatever may copy a robot. */
-  #visit(node: AnyNode, isCopied = false): void {
+  /** Checks a node, notes its assignments, and rewrites it if it may copy a robot. */
+  #visit(node: AnyNode): void {
     const problem = problemOf(node);
     if (problem !== undefined) throw errorAt(node, problem);
     for (const name of namesIn(assignmentTarget(node))) this.#assigned.add(name);
     const copied = copiedValues(node);
-    // The inner parentheses keep a comma operator from separating arguments.
-    if (isCopied) this.#replace(node.start, node.start, " __copySource((");
     // A literal may follow `new`, which would apply to the call. It never starts a statement.
     const [open, close] = node.type === "ObjectExpression" ? ["(", ")"] : [" ", ""];
-    if (copied.length > 0) this.#replace(node.start, node.start, `${open}__linkCopy(`);
-    for (const child of Object.values(node).flat() as unknown[]) {
-      if (!isObject(child) || !("type" in child)) continue;
-      const next = child as unknown as AnyNode;
-      const inner = next.type === "SpreadElement" ? next.argument : next;
-      this.#visit(inner, copied.includes(next));
-    }
-    if (copied.length > 0) this.#replace(node.end, node.end, `)${close}`);
-    if (isCopied) this.#replace(node.end, node.end, "))");
+    if (copied.length > 0) this.#wrap(node, `${open}__linkCopy(`, `)${close}`);
+    // The inner parentheses keep a comma operator from separating arguments.
+    for (const value of copied) this.#wrap(value, " __copySource((", "))");
+  }
+
+  #wrap({ start, end }: AnyNode, before: string, after: string): void {
+    this.#replace(start, start, before);
+    this.#replace(end, end, after);
   }
 
   #translateStatement(node: Program["body"][number]): void {
@@ -208,6 +221,7 @@ class Translation {
     const [name] = declaration.type.endsWith("Declaration") ? namesIn(declaration) : [];
     this.#locals.set("default", name ?? DEFAULT_EXPORT);
     if (name !== undefined) return this.#replace(start, declaration.start, ";");
+    if (declaration.type === "Identifier") this.#defaultVariable = declaration.name;
     // The value may be in parentheses, which its node does not include.
     const [keywords] = /^export(\s|\/\/.*|\/\*[^]*?\*\/)*default/.exec(this.#script.slice(start))!;
     this.#replace(start, start + keywords.length, `;const ${DEFAULT_EXPORT} =`);
@@ -251,25 +265,21 @@ class Translation {
   }
 
   #link(node: ModuleRequest, namespace: Namespace): void {
-    const whole = { origin: namespace.code, isLive: false, code: namespace.code };
+    const variable = namespace.specifier === BUILT_INS_SPECIFIER ? undefined : ANY_CLASS;
+    const whole = { origin: namespace.code, isLive: false, code: namespace.code, variable };
     if (node.type === "ExportAllDeclaration") {
       if (node.exported) this.exports.set(nameOf(node.exported), whole);
       else this.#stars.push(namespace);
       return;
     }
     for (const each of node.specifiers) {
-      const pick = (name: string): Reference => {
-        if (!namespace.exports.has(name))
-          throw errorAt(each, this.#describeMissing(namespace, name));
-        return memberOf(namespace, name);
-      };
-      if (each.type === "ExportSpecifier")
-        this.exports.set(nameOf(each.exported), pick(nameOf(each.local)));
-      else if (each.type === "ImportSpecifier")
-        this.#imports.set(each.local.name, pick(nameOf(each.imported)));
-      else if (each.type === "ImportDefaultSpecifier")
-        this.#imports.set(each.local.name, pick("default"));
-      else this.#imports.set(each.local.name, whole);
+      const source = "exported" in each ? each.local : "imported" in each && each.imported;
+      const name = source ? nameOf(source) : "default";
+      const isWhole = each.type === "ImportNamespaceSpecifier";
+      if (!isWhole && !namespace.exports.has(name))
+        throw errorAt(each, this.#describeMissing(namespace, name));
+      if ("exported" in each) this.exports.set(nameOf(each.exported), memberOf(namespace, name));
+      else this.#imports.set(each.local.name, isWhole ? whole : memberOf(namespace, name));
     }
   }
 
@@ -286,7 +296,8 @@ class Translation {
   #completeExports(): void {
     for (const [name, local] of this.#locals) {
       const origin = `${this.#input.name}:${local}`;
-      const own = { origin, isLive: this.#assigned.has(local), code: local };
+      const variable = (local === DEFAULT_EXPORT && this.#defaultVariable) || local;
+      const own = { origin, variable, isLive: this.#assigned.has(local), code: local };
       this.exports.set(name, this.#imports.get(local) ?? own);
     }
     const starred = this.#stars.flatMap((namespace) =>
@@ -318,19 +329,6 @@ function nameOf(node: Identifier | Literal): string {
   return node.type === "Identifier" ? node.name : (node.value as string);
 }
 
-/** Returns the variables of a declaration, or those that a pattern assigns. */
-function namesIn(node: AnyNode | null | undefined): string[] {
-  if (!node) return [];
-  if (node.type === "Identifier") return [node.name];
-  if (node.type === "VariableDeclaration") return node.declarations.flatMap(namesIn);
-  if (node.type === "ObjectPattern") return node.properties.flatMap(namesIn);
-  if (node.type === "ArrayPattern") return node.elements.flatMap(namesIn);
-  if (node.type === "Property") return namesIn(node.value);
-  if (node.type === "AssignmentPattern") return namesIn(node.left);
-  if (node.type === "RestElement") return namesIn(node.argument);
-  return "id" in node ? namesIn(node.id) : [];
-}
-
 function constantsIn(statement: AnyNode): string[] {
   const node = statement.type === "ExportNamedDeclaration" ? statement.declaration : statement;
   return node?.type === "VariableDeclaration" && node.kind === "const" ? namesIn(node) : [];
@@ -346,12 +344,10 @@ function assignmentTarget(node: AnyNode): AnyNode | undefined {
 /** Returns the spreads of an object literal, or the sources in a call of `Object.assign`. */
 function copiedValues(node: AnyNode): AnyNode[] {
   if (node.type === "ObjectExpression")
-    return node.properties.filter(({ type }) => type === "SpreadElement");
+    return node.properties.flatMap((each) => (each.type === "SpreadElement" ? each.argument : []));
   if (node.type !== "CallExpression" || node.callee.type !== "MemberExpression") return [];
-  const { object, property, computed } = node.callee;
-  const isAssign =
-    !computed && [...namesIn(object), ...namesIn(property)].join() === "Object,assign";
-  return isAssign ? node.arguments.slice(1).filter(({ type }) => type !== "SpreadElement") : [];
+  if (node.callee.computed || pathOf(node.callee) !== "Object.assign") return [];
+  return node.arguments.slice(1).filter(({ type }) => type !== "SpreadElement");
 }
 
 function errorAt(node: AnyNode, message: string): LocatedError {

@@ -16,8 +16,9 @@ import {
   describeLoadError,
   ProtocolLoadError,
   type ResolvedImport,
-  translateFile,
+  Translation,
 } from "./file_syntax.ts";
+import { shareClasses } from "./shared_classes.ts";
 
 /** Every process parses the JSON as it starts, which takes about a second and 300 MB at this size. */
 const TOTAL_MIB_MAX = 32;
@@ -39,7 +40,7 @@ export function readProtocolFile(path: string): ProtocolSource {
 
 class ProtocolReader {
   readonly #name: string;
-  readonly #imports: ImportedSource[] = [];
+  readonly #imports: (ImportedSource | { path: string; file: Translation })[] = [];
   /** The hash of each file, in the order of reading. Paths are left out, so that files can move. */
   readonly #hashes: string[] = [];
   /** Maps the real path of each file to its exports, or to `undefined` until it has been translated. */
@@ -52,10 +53,13 @@ class ProtocolReader {
 
   read(): ProtocolSource {
     const name = this.#name;
-    const { code } = this.#translate(this.#readText(name), name, undefined);
-    const imports = this.#imports;
+    const main = this.#translate(this.#readText(name), name, undefined);
+    shareClasses([main, ...this.#imports.flatMap((each) => ("file" in each ? each.file : []))]);
+    const imports = this.#imports.map((each) =>
+      "file" in each ? { path: each.path, code: each.file.toFunctionBody() } : each,
+    );
     const sha256 = imports.length === 0 ? this.#hashes[0]! : hash("sha256", this.#hashes.join());
-    return { name, sha256, code, imports };
+    return { name, sha256, code: main.toFunctionBody(), imports };
   }
 
   #readText(file: string): string {
@@ -70,7 +74,7 @@ class ProtocolReader {
 
   /** @param path The file's path from the main file's directory, unless it is the main file. */
   #translate(text: string, file: string, path: string | undefined) {
-    return translateFile({
+    return new Translation({
       name: file,
       text,
       javaScript: /\.m?js$/.test(file) ? text : stripTypes(text),
@@ -114,8 +118,11 @@ class ProtocolReader {
         const exports = new Map([["default", { origin: file, isLive: false }]]);
         return { index: this.#imports.push({ path, json }) - 1, exports };
       }
-      const { code, exports } = this.#translate(text, file, path);
-      return { index: this.#imports.push({ path, code }) - 1, exports };
+      const translation = this.#translate(text, file, path);
+      return {
+        index: this.#imports.push({ path, file: translation }) - 1,
+        exports: translation.exports,
+      };
     } catch (error) {
       throw new ProtocolLoadError(describeLoadError(error, name).text);
     }

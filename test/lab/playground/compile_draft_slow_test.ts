@@ -94,3 +94,8 @@ it("logs 5,000 messages for all robots of a draft together, and then one warning
   expect(log).toHaveBeenLastCalledWith("i", 2000);
   expect(warn).toHaveBeenCalledOnce();
 });
+
+it("shares a class without state between the robots of a draft", () => {
+  const { evaluate } = compileDraft("a.ts", "class A { a: number = 1; } export default new A();");
+  expect(Object.getPrototypeOf(evaluate())).toBe(Object.getPrototypeOf(evaluate()));
+});
