@@ -3,17 +3,17 @@
  *
  * @module
  */
-import type { RobotId } from "../../lib/ids.ts";
+import { numberOf, type RobotId } from "../../lib/ids.ts";
 
 /** An immutable list of robot IDs with constant-time lookup by position or ID. */
 export class Roster {
   readonly #ids: readonly RobotId[];
-  readonly #positions = new Map<RobotId, number>();
+  /** Created on first use, because most robots are at the position that their number gives. */
+  #positions: Map<RobotId, number> | undefined;
 
   /** Creates a roster from a copy of `ids`. */
   constructor(ids: readonly RobotId[]) {
     this.#ids = [...ids];
-    for (const [position, id] of this.#ids.entries()) this.#positions.set(id, position);
   }
 
   /** Number of robots. */
@@ -28,6 +28,9 @@ export class Roster {
 
   /** Returns the position of `id`, or -1 if it is not listed. */
   positionOf(id: RobotId): number {
+    const number = numberOf(id);
+    if (number > 0 && this.#ids[number - 1] === id) return number - 1;
+    this.#positions ??= new Map(this.#ids.map((each, position) => [each, position]));
     return this.#positions.get(id) ?? -1;
   }
 }

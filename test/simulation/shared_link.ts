@@ -7,7 +7,6 @@
 import { robotName } from "../../lib/ids.ts";
 import { seededRandom } from "../../lib/random.ts";
 import { decodeMessage, encodeMessage } from "../../robots/engine/envelope.ts";
-import { Draft } from "../../robots/engine/message.ts";
 import { type Effects, Robot } from "../../robots/engine/robot.ts";
 import { Roster } from "../../robots/engine/roster.ts";
 import { AntiEntropy, type AntiEntropyParameters } from "../../robots/protocols/anti_entropy.ts";
@@ -101,7 +100,6 @@ export function spreadOverLink(given: LinkSettings) {
     const robot = new Robot({ id, generation: 1, replica, behavior, quietMs: Infinity, nowMs });
     robot.setPeers(new Roster(ids));
     const effects: Effects<SecretSummary, SecretUpdate> = {
-      draft: new Draft(),
       send: (to, message) => send(position, to, encodeMessage(message, codec)),
       event() {},
       done() {},

@@ -148,14 +148,14 @@ export const ENGINE_PARTS: readonly Mutant[] = [
   ...inFile("robots/engine/roster.ts", [
     {
       name: "roster-from-one",
-      find: "this.#positions.set(id, position);",
-      replace: "this.#positions.set(id, position + 1);",
+      find: "return number - 1;",
+      replace: "return number;",
       description: "off by one: positions start at 1",
     },
     {
       name: "roster-first-unknown",
-      find: "of this.#ids.entries()) this",
-      replace: "of this.#ids.entries()) if (position > 0) this",
+      find: "return number - 1;",
+      replace: "return number > 1 ? number - 1 : -1;",
       description: "off by one: the first robot is not indexed",
     },
     {

@@ -152,20 +152,20 @@ export const RUN_MUTANTS: readonly Mutant[] = [
   ...inFile("lab/simulator/inbox_delivery.ts", [
     {
       name: "inbox-one-more",
-      find: "if (backlog >= this.#inboxMax) {",
-      replace: "if (backlog > this.#inboxMax) {",
+      find: "if (backlog >= scenario.inboxMax) {",
+      replace: "if (backlog > scenario.inboxMax) {",
       description: "off by one: an inbox exceeds its capacity",
     },
     {
       name: "inbox-without-limit",
-      find: "if (backlog >= this.#inboxMax) {",
+      find: "if (backlog >= scenario.inboxMax) {",
       replace: "if (backlog < 0) {",
       description: "an inbox grows without bound while its robot is paused",
     },
     {
       name: "inbox-not-drained",
-      find: "    if (this.#inboxes.backlog(robot) === 0) return;\n",
-      replace: "    if (this.#inboxes.backlog(robot) >= 0) return;\n",
+      find: "    if (!this.#inboxes.has(robot)) return;\n",
+      replace: "    if (this.#inboxes.size >= 0) return;\n",
       description: "never drains an inbox backlog",
     },
   ]),
