@@ -8,8 +8,7 @@
  *
  * @module
  */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Command } from "commander";
 import { planSimulation } from "../lab/sweep/plan.ts";
@@ -24,6 +23,7 @@ import { type GossipsubParameters, meshBounds } from "../robots/protocols/gossip
 import { installTool } from "../tools/entries.ts";
 import { median } from "../tools/statistics.ts";
 import { atLeast, atMost, type BenchContext, type Benchmark, type Row } from "./benchmark.ts";
+import { temporaryDirectory } from "./command.ts";
 import { Peer } from "./peer.ts";
 import { figure, report } from "./report.ts";
 
@@ -238,32 +238,28 @@ function prepare(setting: Setting): { inputs: Inputs; parameters: object } {
 
 function simulateSeeds(inputs: Inputs): Figures[] {
   const { protocol, robots, words, wordBytes, publishEveryMs, loss, edges, latenciesMs } = inputs;
-  const directory = mkdtempSync(join(tmpdir(), "hearsay-bench-"));
-  try {
-    const topology = join(directory, "edges.txt");
-    writeFileSync(topology, edges.replaceAll(" ", "\n").replaceAll("-", " "));
-    const latency = join(directory, "regions.csv");
-    const names = latenciesMs.map((_, region) => `region${region + 1}`);
-    const rows = [["", ...names], ...latenciesMs.map((row, region) => [names[region], ...row])];
-    writeFileSync(latency, rows.map((row) => row.join()).join("\n"));
-    const rules = [{ kind: "loss", rate: loss, afterMs: WARM_UP_MS }];
-    const { series } = planSimulation({
-      protocol,
-      topology,
-      latency,
-      words,
-      chunkBytes: wordBytes,
-      sources: `${Math.min(words, robots)}`,
-      publishEveryMs,
-      warmUpMs: WARM_UP_MS,
-      coolDownMs: COOL_DOWN_MS,
-      ...(loss > 0 && { faults: JSON.stringify({ rules }) }),
-    });
-    return Array.from(
-      { length: SEEDS },
-      (_, i) => simulate(scenarioOf(series, i + 1)).result!.deliveries!,
-    );
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
+  using directory = temporaryDirectory();
+  const topology = join(directory.path, "edges.txt");
+  writeFileSync(topology, edges.replaceAll(" ", "\n").replaceAll("-", " "));
+  const latency = join(directory.path, "regions.csv");
+  const names = latenciesMs.map((_, region) => `region${region + 1}`);
+  const rows = [["", ...names], ...latenciesMs.map((row, region) => [names[region], ...row])];
+  writeFileSync(latency, rows.map((row) => row.join()).join("\n"));
+  const rules = [{ kind: "loss", rate: loss, afterMs: WARM_UP_MS }];
+  const { series } = planSimulation({
+    protocol,
+    topology,
+    latency,
+    words,
+    chunkBytes: wordBytes,
+    sources: `${Math.min(words, robots)}`,
+    publishEveryMs,
+    warmUpMs: WARM_UP_MS,
+    coolDownMs: COOL_DOWN_MS,
+    ...(loss > 0 && { faults: JSON.stringify({ rules }) }),
+  });
+  return Array.from(
+    { length: SEEDS },
+    (_, i) => simulate(scenarioOf(series, i + 1)).result!.deliveries!,
+  );
 }

@@ -6,8 +6,6 @@
  * @module
  */
 import { spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { Verdict } from "../workbench/checkers/history.ts";
@@ -15,7 +13,7 @@ import { median } from "../tools/statistics.ts";
 import type { Benchmark, Row } from "./benchmark.ts";
 import type { DatabaseShape, Fault } from "./checkers_histories.ts";
 import type { CheckerReply, CheckerRequest, SaveHistoryRequest } from "./checkers_peer.ts";
-import { CLI } from "./command.ts";
+import { CLI, temporaryDirectory } from "./command.ts";
 import { Peer, track } from "./peer.ts";
 import { figure } from "./report.ts";
 import { ratio } from "./rounds.ts";
@@ -85,20 +83,16 @@ export const checkTransactions: Benchmark = {
       const model = database.write === "append" ? "list-append" : "rw-register";
       const label = `hearsay check, ${figure(database.transactions)} transactions, ${model}, ${database.fault}`;
       progress(label);
-      const directory = mkdtempSync(join(tmpdir(), "hearsay-bench-"));
-      try {
-        const file = join(directory, "history.jsonl");
-        const parsedMs = await saveHistory({ database, file });
-        const { valid, checkMs, peakBytes } = await runCommand(file, model);
-        rows.push({
-          label,
-          ours: `${figure(checkMs / 1000)} s CPU, ${figure(peakBytes / 1e6)} MB, valid: ${valid}`,
-          baseline: `${figure(parsedMs / 1000)} s parsing`,
-          value: checkMs / parsedMs,
-        });
-      } finally {
-        rmSync(directory, { recursive: true, force: true });
-      }
+      using directory = temporaryDirectory();
+      const file = join(directory.path, "history.jsonl");
+      const parsedMs = await saveHistory({ database, file });
+      const { valid, checkMs, peakBytes } = await runCommand(file, model);
+      rows.push({
+        label,
+        ours: `${figure(checkMs / 1000)} s CPU, ${figure(peakBytes / 1e6)} MB, valid: ${valid}`,
+        baseline: `${figure(parsedMs / 1000)} s parsing`,
+        value: checkMs / parsedMs,
+      });
     }
     return { rows };
   },

@@ -6,20 +6,12 @@
  * @module
  */
 import { execFileSync, spawnSync } from "node:child_process";
-import {
-  cpSync,
-  existsSync,
-  globSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, existsSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { operationsOf } from "../workbench/checkers/history.ts";
 import { median } from "../tools/statistics.ts";
 import { atMost, type Benchmark, type Measurement, type Row } from "./benchmark.ts";
+import { temporaryDirectory } from "./command.ts";
 import { readHistory } from "./checkers_histories.ts";
 import type { FilesRequest, TimedVerdicts } from "./checkers_peer.ts";
 import { Peer } from "./peer.ts";
@@ -53,25 +45,21 @@ export const checkPublicHistories: Benchmark = {
       progress(suite.name);
       return [verdictRow(suite, true), verdictRow(suite, false)];
     });
-    const directory = mkdtempSync(join(tmpdir(), "hearsay-porcupine-"));
-    try {
-      const porcupine = buildPorcupine(directory, resolve(root, "porcupine"));
-      const all = suites.flatMap(({ cases }) => cases.map(({ file }) => file));
-      for (const [label, pattern, model, limit] of TIMED) {
-        progress(label);
-        const files = all.filter((file) => pattern.test(file));
-        rows.push(
-          ...(await timeRows(
-            label,
-            { files, model, passes: PASSES },
-            porcupine,
-            limit,
-            quick ? 1 : 5,
-          )),
-        );
-      }
-    } finally {
-      rmSync(directory, { recursive: true });
+    using directory = temporaryDirectory();
+    const porcupine = buildPorcupine(directory.path, resolve(root, "porcupine"));
+    const all = suites.flatMap(({ cases }) => cases.map(({ file }) => file));
+    for (const [label, pattern, model, limit] of TIMED) {
+      progress(label);
+      const files = all.filter((file) => pattern.test(file));
+      rows.push(
+        ...(await timeRows(
+          label,
+          { files, model, passes: PASSES },
+          porcupine,
+          limit,
+          quick ? 1 : 5,
+        )),
+      );
     }
     return { rows };
   },
@@ -86,27 +74,23 @@ export const checkRecordedHistories: Benchmark = {
   async run({ quick, progress }) {
     const root = process.env["PUBLIC_HISTORIES"];
     if (root === undefined || !hasGo()) return skipped("recorded histories");
-    const directory = mkdtempSync(join(tmpdir(), "hearsay-porcupine-"));
-    try {
-      const porcupine = buildPorcupine(directory, resolve(root, "porcupine"));
-      const rows: Row[] = [];
-      for (const name of ["register", "kv"] as const) {
-        const label = `Redis ${name}, 2,000 operations, 50 clients`;
-        progress(label);
-        const files = [join(RECORDED, `redis_${name}_50.jsonl.gz`)];
-        const request = {
-          files,
-          model: name === "kv" ? name : "cas-register",
-          passes: PASSES,
-        } as const;
-        rows.push(
-          ...(await timeRows(label, request, porcupine, 0.1, quick ? 1 : 5, PORCUPINE_TIMEOUT_MS)),
-        );
-      }
-      return { rows };
-    } finally {
-      rmSync(directory, { recursive: true });
+    using directory = temporaryDirectory();
+    const porcupine = buildPorcupine(directory.path, resolve(root, "porcupine"));
+    const rows: Row[] = [];
+    for (const name of ["register", "kv"] as const) {
+      const label = `Redis ${name}, 2,000 operations, 50 clients`;
+      progress(label);
+      const files = [join(RECORDED, `redis_${name}_50.jsonl.gz`)];
+      const request = {
+        files,
+        model: name === "kv" ? name : "cas-register",
+        passes: PASSES,
+      } as const;
+      rows.push(
+        ...(await timeRows(label, request, porcupine, 0.1, quick ? 1 : 5, PORCUPINE_TIMEOUT_MS)),
+      );
     }
+    return { rows };
   },
 };
 

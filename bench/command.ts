@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
+import { mkdtempDisposableSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -17,6 +17,9 @@ import type { CombinationSummary, ExperimentSummary } from "../lab/charts/summar
 export const CLI = join(import.meta.dirname, "../bin/hearsay.mjs");
 
 const SKEWED_CLOCK = new URL("../test/support/skewed_clock.mjs", import.meta.url);
+
+/** Creates a directory that `using` removes. */
+export const temporaryDirectory = () => mkdtempDisposableSync(join(tmpdir(), "hearsay-bench-"));
 
 /** Runs a command with `--json` and parses its output. @throws Error if the command fails. */
 export async function hearsayJson<Result>(args: readonly string[]): Promise<Result> {
@@ -34,23 +37,16 @@ export async function hearsayJson<Result>(args: readonly string[]): Promise<Resu
 export async function simulateExperiment(
   options: readonly string[],
 ): Promise<CombinationSummary["estimates"]> {
-  const directory = await mkdtemp(join(tmpdir(), "hearsay-bench-"));
-  try {
-    const args = ["experiment", ...options, `--runs-dir=${directory}`];
-    return (await hearsayJson<ExperimentSummary>(args)).combinations[0]!.estimates;
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+  using directory = temporaryDirectory();
+  const args = ["experiment", ...options, `--runs-dir=${directory.path}`];
+  return (await hearsayJson<ExperimentSummary>(args)).combinations[0]!.estimates;
 }
 
 /** Runs real robots, and discards their files. */
 export async function realRun(redisUrl: string, options: readonly string[]): Promise<RunResult> {
-  const directory = await mkdtemp(join(tmpdir(), "hearsay-bench-"));
-  try {
-    return await hearsayJson(["run", `--runs-dir=${directory}`, `--redis=${redisUrl}`, ...options]);
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+  using directory = temporaryDirectory();
+  const args = ["run", `--runs-dir=${directory.path}`, `--redis=${redisUrl}`, ...options];
+  return await hearsayJson(args);
 }
 
 /**

@@ -14,15 +14,13 @@
  */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { formatGigabytes } from "../lib/format.ts";
 import { Redis } from "ioredis";
 import { median } from "../tools/statistics.ts";
 import { atMost, type Benchmark, type Row } from "./benchmark.ts";
-import { CLI } from "./command.ts";
+import { CLI, temporaryDirectory } from "./command.ts";
 import { Peer, track } from "./peer.ts";
 import { exitedChildrenCpuMs, peakRssBytes } from "./proc.ts";
 import { figure } from "./report.ts";
@@ -227,8 +225,9 @@ async function runSimulation(robots: number): Promise<void> {
 
 /** Runs an experiment with one seed by default, and returns its peak resident set size in bytes. */
 async function runExperiment(options: readonly string[]): Promise<number> {
-  const directory = await mkdtemp(join(tmpdir(), "hearsay-bench-"));
-  const args = [CLI, "experiment", "--seeds=1", `--out=${join(directory, "runs.csv")}`, ...options];
+  using directory = temporaryDirectory();
+  const out = join(directory.path, "runs.csv");
+  const args = [CLI, "experiment", "--seeds=1", `--out=${out}`, ...options];
   const child = track(spawn(process.execPath, args, { stdio: ["ignore", "ignore", "pipe"] }));
   let peakBytes = NaN;
   const timer = setInterval(
@@ -241,6 +240,5 @@ async function runExperiment(options: readonly string[]): Promise<number> {
     return peakBytes;
   } finally {
     clearInterval(timer);
-    await rm(directory, { recursive: true, force: true });
   }
 }

@@ -5,13 +5,12 @@
  * @module
  */
 import { randomBytes } from "node:crypto";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { slowLink } from "../tools/slow_link.ts";
 import { median } from "../tools/statistics.ts";
 import { atMost, type BenchContext, type Benchmark, type Measurement } from "./benchmark.ts";
-import { realRun } from "./command.ts";
+import { realRun, temporaryDirectory } from "./command.ts";
 import { figure } from "./report.ts";
 import { ratio } from "./rounds.ts";
 
@@ -69,8 +68,8 @@ async function transfer(
   secretBytes: number,
 ): Promise<{ downloadedBytes: number; convergedMs: number }> {
   const link = await slowLink(redisUrl, MBIT_PER_SEC);
-  const directory = await mkdtemp(join(tmpdir(), "hearsay-bench-"));
-  const secretFile = join(directory, "secret");
+  using directory = temporaryDirectory();
+  const secretFile = join(directory.path, "secret");
   await writeFile(secretFile, randomBytes(secretBytes));
   try {
     const { convergedMs } = await realRun(link.url, [
@@ -83,6 +82,5 @@ async function transfer(
     return { downloadedBytes: link.bytes.down, convergedMs: convergedMs! };
   } finally {
     link[Symbol.dispose]();
-    await rm(directory, { recursive: true, force: true });
   }
 }

@@ -4,8 +4,7 @@
  * @module
  */
 import { type ChildProcess, execFile } from "node:child_process";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { RunResult } from "../results/run_result.ts";
@@ -16,10 +15,10 @@ import type { RunName } from "../robots/redis/keys.ts";
 import { groupCount } from "../robots/redis/robot_groups.ts";
 import { RunStore } from "../robots/redis/run_store.ts";
 import { sum } from "../tools/statistics.ts";
+import { CLI, temporaryDirectory } from "./command.ts";
 import { waitFor } from "./poll.ts";
 import { RedisShards } from "./scale_redis.ts";
 
-const CLI = join(import.meta.dirname, "../bin/hearsay.mjs");
 const HEAP_PROBE = new URL("scale_heap_probe.mjs", import.meta.url).href;
 const RUN = "scale" as RunName;
 
@@ -55,14 +54,13 @@ export class ScaleRun {
   /** Starts a run, passes it to `measure`, and then stops the run and its servers. */
   static async use<T>(options: RunOptions, measure: (run: ScaleRun) => Promise<T>): Promise<T> {
     const shards = new RedisShards();
-    const directory = await mkdtemp(join(tmpdir(), "hearsay-bench-"));
+    using directory = temporaryDirectory();
     try {
       await shards.start(options.shards);
-      const run = new ScaleRun(options, shards, directory);
+      const run = new ScaleRun(options, shards, directory.path);
       return await measure(run).finally(() => run.#stop());
     } finally {
       await shards.stop();
-      await rm(directory, { recursive: true, force: true });
     }
   }
 

@@ -7,10 +7,8 @@
  *
  * @module
  */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { atMost, type Benchmark, type Row } from "../benchmark.ts";
+import { temporaryDirectory } from "../command.ts";
 import { figure } from "../report.ts";
 import { interleave } from "../rounds.ts";
 import { chart, type Metric } from "./charts.ts";
@@ -51,9 +49,8 @@ export const keys: Benchmark = {
     for (const count of sizes) {
       for (const [name, results] of costs) {
         progress(`${figure(count)} keys, ${name}`);
-        const dir = mkdtempSync(join(tmpdir(), "hearsay-bench-"));
-        const remove = (): void => rmSync(dir, { recursive: true, force: true });
-        results.push(await measure(name, count, dir).finally(remove));
+        using directory = temporaryDirectory();
+        results.push(await measure(name, count, directory.path));
       }
     }
     const largest = sizes.at(-1)!;
