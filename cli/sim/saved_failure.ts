@@ -13,7 +13,6 @@ import { InvalidValueError } from "../../lib/errors.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 import { shellCommand } from "../../lib/platform/shell_command.ts";
 import { usageError } from "../../lib/platform/user_error.ts";
-import type { ScenarioReplay } from "../../lib/simulation/scenario_replay.ts";
 import { checkOutputs, PAGE_OUTPUT } from "../../lib/storage/write_output.ts";
 import { GossipTally } from "../../results/gossip_tally.ts";
 import { BUILT_IN_PROTOCOLS, protocolForRun } from "../../robots/protocols/choice.ts";
@@ -40,29 +39,20 @@ export async function replayFailure(
 ): Promise<number> {
   const { report, replay: path = "" } = flags;
   checkReplayOptions(command);
-  const { scenario, ...recording } = readReplay(path, SCENARIO_REPLAY);
-  if (scenario.system === "program") {
+  const { scenario: saved, ...replay } = readReplay(path, SCENARIO_REPLAY);
+  if (saved.system === "program") {
     if (report !== undefined)
       throw usageError(`cannot use --report with ${path}: it replays a test file`);
     const { replayTest } = await import("./test_file.ts");
-    return replayTest({ ...recording, scenario }, path, flags, file);
+    return replayTest({ ...replay, scenario: saved }, path, flags, file);
   }
-  if (scenario.system !== "secret")
+  if (saved.system !== "secret")
     throw usageError(
-      `the ${scenario.system} simulation needs a clone of the hearsay repository; there, run: ${shellCommand("npm", "run", "simulate", "--", scenario.system, "--replay", resolve(path))}`,
+      `the ${saved.system} simulation needs a clone of the hearsay repository; there, run: ${shellCommand("npm", "run", "simulate", "--", saved.system, "--replay", resolve(path))}`,
     );
   if (file !== undefined)
     throw usageError(`cannot use a test file with ${path}: it replays a built-in system`);
-  return replayRobots({ ...recording, scenario }, flags, environment);
-}
-
-async function replayRobots(
-  replay: ScenarioReplay<RobotScenario>,
-  flags: SimFlags,
-  environment: SimEnvironment,
-): Promise<number> {
-  const { report, replay: path = "" } = flags;
-  const { scenario, protocolSource } = loadRecordedProtocol(replay.scenario, path);
+  const { scenario, protocolSource } = loadRecordedProtocol(saved, path);
   checkScenario(scenario, `the replay file ${path}`, environment);
   checkOutputs([[report, PAGE_OUTPUT]], [path, ...inputFiles({}, protocolSource)]);
   const thread = {
@@ -71,14 +61,15 @@ async function replayRobots(
     heapMb: heapMbOf(scenario),
     robots: scenario.robots,
   };
-  const command = ownCommand("sim", "--replay", path);
+  const line = ownCommand("sim", "--replay", path);
   // The rules of a saved failure were not requested by the user, so they need not fire.
   const createTally = (): GossipTally => new GossipTally(scenario, { isReplay: true });
   const simulate = await prepareLocalRun({
     scenario,
     thread,
     repeatCommand: ownCommand("sim", "--replay", path, { "--report": report }),
-    report: report === undefined ? undefined : { path: report, command, tally: createTally() },
+    report:
+      report === undefined ? undefined : { path: report, command: line, tally: createTally() },
   });
   const size = [
     describeSize(scenario),
@@ -88,7 +79,7 @@ async function replayRobots(
     .filter(Boolean)
     .join("; ");
   const exitCode = await replayRun({ ...replay, scenario }, simulate, createTally(), size, flags);
-  if (protocolSource && protocolSource.sha256 !== replay.scenario.protocol.sha256)
+  if (protocolSource && protocolSource.sha256 !== saved.protocol.sha256)
     printNotice(
       `note: replayed ${protocolSource.name}${protocolSource.imports?.length ? " and its imports, of which at least one" : ", which"} has changed since the recording`,
     );

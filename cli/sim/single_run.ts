@@ -8,7 +8,12 @@ import { PROTOCOL_ERROR } from "../../lib/simulation/exceptions.ts";
 import type { SimulationOutcome } from "../../lib/simulation/outcome.ts";
 import type { SimulationTask } from "../../lab/sweep/task.ts";
 import { SimThread, type SimThreadOptions, WorkerExitError } from "../../lab/sweep/sim_thread.ts";
-import { crashFailure, protocolFailure } from "../../lab/sweep/robot_target.ts";
+import {
+  crashFailure,
+  describeSize,
+  protocolFailure,
+  violationText,
+} from "../../lab/sweep/robot_target.ts";
 import type { SimulateAsync } from "../../lab/sweep/trial.ts";
 import type { RobotScenario } from "../../lab/simulator/scenario.ts";
 import { isAntiEntropy } from "../../robots/protocols/choice.ts";
@@ -16,7 +21,11 @@ import { compileProtocol } from "../../robots/protocols/compile.ts";
 import { ProtocolError } from "../../robots/protocols/runner.ts";
 import { DETAILED_ROBOTS_MAX } from "../../lab/replay/run_recording.ts";
 import type { GossipTally } from "../../results/gossip_tally.ts";
-import { writeSimulationPage } from "./page.ts";
+import { describeFaults } from "../../lib/faults/describe.ts";
+import { formatDuration, formatThousands, pluralize } from "../../lib/format.ts";
+import { PAGE_OUTPUT, writeOutput } from "../../lib/storage/write_output.ts";
+import { type ReportContent, reportPage } from "../../results/report_page.ts";
+import { describeSeriesNetwork } from "./report.ts";
 
 /** A single run, and what its report shows besides it. */
 export interface SingleRun {
@@ -30,18 +39,22 @@ export interface SingleRun {
 /**
  * Writes the report of a run, if it has one, from a recording in a worker.
  *
- * @param outcome The outcome of the run without `show`. A protocol file must give the same with it.
+ * @param plain The outcome of the run without `show`. A protocol file must give the same with it.
  * @throws UserError (exit code 2) if the protocol fails, which leaves nothing to report.
  */
-export async function writeReport(run: SingleRun, outcome?: SimulationOutcome): Promise<void> {
+export async function writeReport(run: SingleRun, plain?: SimulationOutcome): Promise<void> {
   const { scenario, thread, report } = run;
   if (report === undefined) return;
   const isShown = thread.protocolSource !== undefined && scenario.robots <= DETAILED_ROBOTS_MAX;
-  const task = { kind: "record", scenario, withoutShow: isShown ? outcome : undefined } as const;
+  const task = { kind: "record", scenario, withoutShow: isShown ? plain : undefined } as const;
   const { recorded } = await performMuted<"record">(run, task, isShown ? "in show, " : "");
-  const [first] = recorded.outcome.violations;
+  const { outcome, ...replay } = recorded;
+  const [first] = outcome.violations;
   if (first?.checker === PROTOCOL_ERROR) throw protocolFailure(first.what, run.repeatCommand);
-  await writeSimulationPage(scenario, recorded, report.path, report.command, report.tally);
+  const { path, command, tally } = report;
+  tally.add(scenario, outcome);
+  const page = await reportPage({ ...reportOf(tally, scenario, outcome), command, ...replay });
+  writeOutput(path, page, PAGE_OUTPUT, `the report ${path}`);
 }
 
 /**
@@ -92,4 +105,51 @@ async function performMuted<K extends SimulationTask["kind"]>(
 function isSafeOnThisThread({ simulator, protocolSource, heapMb }: SimThreadOptions): boolean {
   if (simulator !== undefined || protocolSource !== undefined || heapMb === undefined) return false;
   return heapMb * 2 ** 20 <= getHeapStatistics().total_available_size;
+}
+
+function reportOf(
+  tally: GossipTally,
+  scenario: RobotScenario,
+  outcome: SimulationOutcome,
+): Omit<ReportContent, "command" | "metadata" | "blocks" | "words"> {
+  const { result, generations = 0, events, done, earlyDone = 0, traceHash, violations } = outcome;
+  const measuredMs = (result?.observation ?? result?.deliveries)?.totals?.timeMs;
+  // An observer may end the run long before its limit of rounds, which would contradict the verdict.
+  const size = describeSize(scenario, { isTitle: true });
+  return {
+    kind: "simulationReport",
+    title: `seed ${scenario.seed}, ${size}`,
+    facts: tally.facts,
+    verdict: tally.verdict(),
+    network: describeSeriesNetwork({ base: scenario }),
+    faults: [
+      ...describeFaults(scenario.plan),
+      ...(scenario.heal !== false && scenario.plan.rules.length > 0 && scenario.faultsMs > 0
+        ? [
+            `all ${scenario.plan.rules.some(({ kind }) => kind === "crash-stop") ? "but permanent crashes " : ""}end at ${formatDuration(scenario.faultsMs)}`,
+          ]
+        : []),
+    ],
+    remarks: [
+      ...violations.map((violation) => `Violation: ${violationText(violation)}`),
+      ...(measuredMs !== undefined && Math.round(outcome.virtualMs) > measuredMs
+        ? [
+            `The measurements end at ${formatDuration(measuredMs)}. The replay goes on, because the robots then continued to check their promise of convergence.`,
+          ]
+        : []),
+    ],
+    figures: [
+      ["process starts", formatThousands(generations)],
+      ["events", formatThousands(events)],
+      ...(done
+        ? [
+            [
+              "done before all had the secret",
+              `${formatThousands(earlyDone)} of ${pluralize(done, "time")}`,
+            ] as const,
+          ]
+        : []),
+      ["trace", traceHash],
+    ],
+  };
 }

@@ -7,6 +7,7 @@ import { formatThousands, pluralize } from "../../lib/format.ts";
 import { describeCurrentRounds } from "../../lib/gossip/observation.ts";
 import { DETERMINISTIC, NO_ESCAPE } from "../../lib/simulation/exceptions.ts";
 import type { Scenario } from "../../lib/simulation/scenario.ts";
+import type { ScenarioReplay } from "../../lib/simulation/scenario_replay.ts";
 import { countSeeds, type Series } from "../../lib/simulation/seeds.ts";
 import { shrink, type Shrinker, type ShrunkScenario } from "../../lib/simulation/shrink.ts";
 import { driveAsync } from "../../lib/simulation/shrinking.ts";
@@ -32,8 +33,11 @@ export interface CheckTarget<S, T extends JudgedTally = JudgedTally> extends Sim
   checkResult?(result: SweepResult): void;
   /** Describes the size of a scenario, such as "3 robots, 1 fault rule". */
   describeSize(scenario: S): string;
-  /** Returns the content of the replay file that will be written to `path`. */
-  replayText(failure: ShrunkScenario<S>, path: string): string | Promise<string>;
+  /** Returns the fields of the replay file `path` that precede the violation. @default the scenario */
+  replayFields?(
+    failure: ShrunkScenario<S>,
+    path: string,
+  ): Pick<ScenarioReplay<S>, "node" | "redis" | "scenario">;
 }
 
 interface SeedCheckOptions extends Pick<
@@ -98,8 +102,12 @@ export async function saveFailure<S>(
   failure: ShrunkScenario<S>,
   path: string,
 ): Promise<SavedFailure<S>> {
-  const { writeReplay } = await import("../../lib/simulation/replay_file.ts");
-  await writeReplay(path, await target.replayText(failure, path));
+  // Only a failure needs this module, which loads zod.
+  const { replayText, writeReplay } = await import("../../lib/simulation/replay_file.ts");
+  const { scenario, violation, trace } = failure;
+  const fields = target.replayFields?.(failure, path) ?? { scenario };
+  const replay = { ...fields, violation, trace };
+  await writeReplay(path, replayText({ kind: "scenario" }, replay));
   return { ...failure, path };
 }
 

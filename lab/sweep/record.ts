@@ -23,7 +23,7 @@ export interface RecordedSimulation extends Pick<ReportContent, "metadata" | "bl
 export async function recordSimulation(
   scenario: RobotScenario,
   run: SimulateAsync<RobotScenario>,
-  options: SimulateOptions = {},
+  options: SimulateOptions,
 ): Promise<RecordedSimulation> {
   const secret = hasWords(scenario) ? pageSecret(scenario.words) : undefined;
   if (scenario.robots <= DETAILED_ROBOTS_MAX) {

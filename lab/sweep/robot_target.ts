@@ -44,18 +44,9 @@ export function robotTarget(
     scenarioOf: (seed) => scenarioOf({ ...series, seed }, 0),
     checkResult: (result) => checkProtocolResult(base, result, repeatCommand),
     describeSize,
-    async replayText({ scenario, violation, trace }, path) {
-      // Only a failure needs these modules, which load zod.
-      const { replayText } = await import("../../lib/simulation/replay_file.ts");
-      const { scenarioReplayFormat } = await import("../../lib/simulation/scenario_replay.ts");
-      const { robotScenario } = await import("../replay/scenario_schema.ts");
-      const recorded = recordProtocol(scenario, protocolSource, path);
-      return replayText(scenarioReplayFormat(robotScenario), {
-        scenario: recorded,
-        violation,
-        trace,
-      });
-    },
+    replayFields: ({ scenario }, path) => ({
+      scenario: recordProtocol(scenario, protocolSource, path),
+    }),
   };
 }
 

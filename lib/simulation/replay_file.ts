@@ -155,7 +155,7 @@ const NOUNS: Readonly<Record<string, string>> = {
  * @param hearsay The release that recorded the trace.
  */
 export function replayText<T extends object>(
-  { kind }: ReplayFormat<T>,
+  { kind }: Pick<ReplayFormat<T>, "kind"> & Partial<ReplayFormat<T>>,
   replay: Omit<T, keyof typeof header | "kind"> & { readonly trace: string },
   hearsay: string = VERSION,
 ): string {

@@ -30,7 +30,6 @@ import { cutShortRemark } from "../../lib/simulation/shrinking.ts";
 import { replayTest, testTarget, traceTest } from "../../cli/sim/test_file.ts";
 import { type Scenario, VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
 import { loadSimulator } from "../../lab/sweep/load_simulator.ts";
-import { replayText } from "../../lib/simulation/replay_file.ts";
 import { SCENARIO_REPLAY } from "../../cli/sim/replay_format.ts";
 import { SEED_MAX, seedOf } from "../../lib/simulation/seeds.ts";
 import type { SimulateAsync } from "../../lab/sweep/trial.ts";
@@ -199,8 +198,6 @@ async function runDeployment(
     createTally,
     scenarioOf: (seed) => scenarioOf({ ...series, seed }, 0),
     describeSize,
-    replayText: ({ scenario, violation, trace }) =>
-      replayText(format, { scenario, violation, trace }),
     printReport(report) {
       if (flags.json === true)
         process.stdout.write(`${JSON.stringify({ system, ...summaryJson(request, report) })}\n`);

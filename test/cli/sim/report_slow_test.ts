@@ -24,17 +24,17 @@ test.for([
   ["--report run.html --protocol show.js --robots 1000", 2],
 ] as const)("sim %s simulates %i times", async ([options, count]) => {
   enterTempDirectory();
-  const protocol = (handler: string): string => `export default {
+  const code = `export default {
     parameters: { rounds: 2 },
     observe: () => (reports) => ({ up: reports.size }),
     start: (robot) => ({
       onTick: () => robot.send(robot.randomNeighbors(1)[0], "ping"),
       report: () => 1,
-      ${handler}
+      show: undefined,
     }),
   };`;
-  writeFileSync("plain.js", protocol(""));
-  writeFileSync("show.js", protocol("show: () => ({ value: robot.id })"));
+  writeFileSync("plain.js", code);
+  writeFileSync("show.js", code.replace("undefined", "() => ({ value: robot.id })"));
   const simulator = new URL("counting_simulator.ts", import.meta.url);
   expect(await sim(options.split(" "), { simulator })).toMatchObject({ code: 0 });
   expect(readFileSync("runs.log", "utf8")).toBe("run\n".repeat(count));

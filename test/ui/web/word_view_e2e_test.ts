@@ -6,7 +6,7 @@ import { gunzipSync } from "node:zlib";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 
-import { writeSimulationPage } from "../../../cli/sim/page.ts";
+import { writeReport } from "../../../cli/sim/single_run.ts";
 import { RunTally } from "../../../coordinator/progress/run_tally.ts";
 import { RunReport } from "../../../coordinator/results/report.ts";
 import { GossipTally } from "../../../results/gossip_tally.ts";
@@ -14,7 +14,6 @@ import { verdictOf } from "../../../results/verdict.ts";
 import type { SimulationStep } from "../../../lab/simulator/step.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
-import { recordSimulation } from "../../../lab/sweep/record.ts";
 import { simulate } from "../../../lab/simulator/simulate.ts";
 import type { HearsayEvent } from "../../../lib/events.ts";
 import { toWordSet } from "../../../lib/knowledge.ts";
@@ -66,8 +65,8 @@ async function realRun(flags: string, ...more: string[]) {
 
 async function simulatedRun(scenario: RobotScenario): Promise<Page> {
   const file = join(tempDirectory(), "report.html");
-  const recorded = await recordSimulation(scenario, simulate);
-  await writeSimulationPage(scenario, recorded, file, "hearsay sim", new GossipTally(scenario));
+  const report = { path: file, command: "hearsay sim", tally: new GossipTally(scenario) };
+  await writeReport({ scenario, thread: {}, repeatCommand: report.command, report });
   return open(file);
 }
 
