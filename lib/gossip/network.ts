@@ -248,7 +248,9 @@ export function linkLatency(latency: Latency, seed: string, robots: number): Lin
   if (minMs === maxMs) return () => minMs;
   const draws = new KeyedRandom(`${seed}:links`);
   return (from, to) => {
-    draws.select(Math.min(from, to), Math.max(from, to));
+    // This is `Math.min`, without a branch that the CPU cannot predict.
+    const lower = from + ((to - from) & ((to - from) >> 31));
+    draws.select(lower, from + to - lower);
     return minMs + draws.next() * (maxMs - minMs);
   };
 }
