@@ -64,9 +64,10 @@ export function bindGlobals(
     // All robots and runs of a process share the built-in protocols.
     __builtIns: deepFreeze({ ...builtIns }),
     /** Returns the classes that shared_classes.ts keeps for `key`. The first that are offered stay. */
-    __sharedClasses(key: object, offered?: Record<string, Class>): object {
+    __sharedClasses(key: object, offered?: Record<string, Class>, captured: object[] = []): object {
       if (offered && !classes.has(key)) {
         Object.values(offered).forEach(freezeClass);
+        captured.forEach(Object.freeze);
         classes.set(key, { __proto__: null, ...offered });
       }
       return classes.get(key) ?? NO_CLASSES;

@@ -36,13 +36,11 @@ const SHARED = /^(ClassDeclaration|FunctionDeclaration|AssignmentExpression)/;
 const WRITTEN = /^(Assignment|For)\w+\.left|^(Update|Rest|ArrayPattern|Target)/;
 
 /** The roles in which an object is neither changed nor handed on. */
-const CONSUMED = /^(Binary|Unary|Spread|ForOf|Source|ExportDefault)|\.(callee|superClass|test)$/;
+const CONSUMED =
+  /^(Binary|Unary|Spread|ForOf|ForIn|Source|ExportDefault)|\.(callee|superClass|test)$/;
 
 /** The roles in which a name does not read a variable. */
 const LABEL = /Specifier\.|\.(id|key|label|params|property)$/;
-
-/** The methods of an array that neither change it nor hand it on. */
-const READING_METHOD = /^(at|includes|indexOf|join|slice)$/;
 
 /** The built-in methods that do nothing with their first argument but call it. */
 const CALLING_METHOD = /^(map|flatMap|filter|find|some|every|forEach|reduce|sort|toSorted)$/;
@@ -79,16 +77,24 @@ export function shareClasses(files: readonly ParsedFile[]): void {
       else file.insert(node.start, "body" in node ? `let ${name} = ${kept}` : `${kept}(`);
       file.insert(node.end, "body" in node ? ";" : ")");
     }
-    const keep = `__sharedClasses(${key}, { ${shared.map(({ name }) => name).join()} });`;
+    // Freezing what the classes may have captured makes any change that was overlooked an error.
+    const captured = own.filter(({ name, kind }) => kind !== "constant" && !state.has(name));
+    const keep = `__sharedClasses(${key}, { ${namesOf(shared)} }, [${namesOf(captured)}]);`;
     file.insert(isStart ? shared.at(-1)!.node.end : Infinity, isStart ? keep : `\n;${keep}`);
   }
+}
+
+function namesOf(definitions: readonly Definition[]): string {
+  return definitions.map(({ name }) => name).join();
 }
 
 /** Adds the names whose value may differ between robots, or be changed by one. */
 function addState(state: Set<string>, all: Place[], definitions: Definition[]): void {
   const byName = Map.groupBy(definitions, ({ name }) => name);
   const defining = new Set(definitions.map(({ node }) => node));
-  const keys = new Set(all.map(({ node }) => "key" in node && keyOf(node)));
+  const keys = new Set(
+    all.map(({ node, role }) => ("key" in node || WRITTEN.test(role)) && keyOf(node)),
+  );
   const methods = new Set<unknown>(["constructor"]);
   for (const { node, role, parent } of all) {
     if (node.type === "MethodDefinition" && node.kind === "method") methods.add(keyOf(node) ?? "");
@@ -101,10 +107,10 @@ function addState(state: Set<string>, all: Place[], definitions: Definition[]): 
     const { node: outer, role: outerRole } = parent!;
     const key = keyOf(outer.type === "CallExpression" ? outer.callee : outer);
     if (outer.type === "CallExpression" && outer.arguments[0] === node)
-      return CALLING_METHOD.test(`${key}`) && !keys.has(key);
+      return kind === "function" && CALLING_METHOD.test(`${key}`) && !keys.has(key);
     if (role !== "MemberExpression.object") return CONSUMED.test(role);
     if (WRITTEN.test(outerRole)) return defining.has(parent!.parent!.node);
-    if (kind === "table") return !/callee|tag/.test(outerRole) || READING_METHOD.test(`${key}`);
+    if (kind === "table") return !/callee|tag/.test(outerRole) || onlyReads(parent!.parent!.node);
     return key === "prototype" ? isHarmless(parent!, "table") : !!key && key !== "valueOf";
   }
 
@@ -137,6 +143,17 @@ function addState(state: Set<string>, all: Place[], definitions: Definition[]): 
   const users = Map.groupBy(definitions.flatMap(capturesOf), ({ captured }) => captured);
   for (const { name, kind } of definitions) if (kind === "state") state.add(name);
   for (const captured of state) for (const { name } of users.get(captured) ?? []) state.add(name);
+}
+
+/** Checks for a call that neither changes an array, nor hands it to a callback as a third argument. */
+function onlyReads(call: AnyNode): boolean {
+  if (call.type !== "CallExpression") return false;
+  const key = `${keyOf(call.callee)}`;
+  const [callback] = call.arguments;
+  if (callback?.type !== "ArrowFunctionExpression")
+    return /^(at|includes|indexOf|join|slice)$/.test(key);
+  const isBlind = callback.params.every(({ type }, i) => i < 2 && type !== "RestElement");
+  return isBlind && key !== "sort" && CALLING_METHOD.test(key);
 }
 
 function capturesOf({ name, node }: Definition): { name: string; captured: string }[] {
@@ -231,7 +248,8 @@ function isConstant(root: AnyNode): boolean {
   return placesIn(root).every(({ node }) =>
     node.type === "CallExpression"
       ? pathOf(node.callee).startsWith("Math.")
-      : /^(Literal|Identifier|Template|Unary|Binary|Member)/.test(node.type) && !("regex" in node),
+      : /^(Literal|Identifier|Template|Unary|Binary|Logical|Conditional|Member)/.test(node.type) &&
+        !("regex" in node),
   );
 }
 

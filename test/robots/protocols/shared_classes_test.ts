@@ -37,7 +37,8 @@ function run(protocol: string): void {
 
 const NEXT = "result = new A().next()";
 const PLAIN = "class A { next() {} }";
-const COUNT = "const count = (o) => (o.n = (o.n ?? 0) + 1);";
+const COUNTER = "(o) => (o.n = (o.n ?? 0) + 1)";
+const COUNT = `const count = ${COUNTER};`;
 
 test.each<Case>([
   ["let n = 0; class A { next() { return ++n; } }", NEXT],
@@ -115,6 +116,20 @@ test.each<Case>([
     `${COUNT} const f = () => {}; const o = { map: count }; class A { next() { return o.map(f); } }`,
     NEXT,
   ],
+  ...[
+    "function S() {} S.prototype.find = function (o) { return count(o); }; const call = () => new S().find(t);",
+    `class S { constructor() { this.filter = ${COUNTER}; } } const call = () => new S().filter(t);`,
+    `const call = () => new Proxy({}, { get: () => ${COUNTER} }).sort(t);`,
+    `class S { constructor() { this.map = ${COUNTER}; } } const call = () => new S().map(call);`,
+  ].map((code): Case => [
+    `${COUNT} const t = { n: 0 }; ${code} class A { next() { return call(); } }`,
+    NEXT,
+  ]),
+  ...["(a, i, all) => ++all[0]", "(...all) => ++all[2][0]", "up"].map((callback): Case => [
+    `const t = [0], up = (a, i, all) => ++all[0]; class A { next() { return t.map(${callback})[0]; } }`,
+    NEXT,
+  ]),
+  [`${COUNT} const t = {}, u = t || 0; class A { next() { return count(u); } }`, NEXT],
   ["function A() {} A.prototype.list = [];", "result = new A().list.push(1)"],
   ["function A() {} A.prototype.next = function me() { return (me.n = (me.n ?? 0) + 1); };", NEXT],
   [
@@ -190,6 +205,10 @@ test.each<Case>([
     "class A { next() { return [K].map(f)[0] * T.a * new B().a; } } const K = 2, T = { a: 1 }; function f(x) { return x / 2; } class B { a = 1; }",
     `made = new A(); ${NEXT}`,
   ],
+  [
+    "const D = false, K = D ? 0 : D || 1, T = [K]; class A { next() { for (const i in T) return T.map((x) => x)[i]; } }",
+    `made = new A(); ${NEXT}`,
+  ],
   ["let n = 0; class A { constructor(n) { this.a = n; } }", "made = new A(++n); result = made.a"],
   ["function A() {}\nA.prototype.next = function () { return 1 }\n", `made = new A(); ${NEXT}`],
   ["", `class A { next() { return parameters.step * +(robot.id > 0); } } made = new A(); ${NEXT}`],
@@ -212,7 +231,13 @@ test.each<Case>([
 
 test("fails at the line that changes a shared class through a computed name", () => {
   const path = save(PLAIN, "new A()['const' + 'ructor'].n = result = 1");
-  expect(() => run(path)).toThrow(/not extensible.*a\.ts:3\)/);
+  expect(() => run(path)).toThrow(/not extensible.*a class .*a\.ts:3\)/);
+});
+
+test("fails at the line that changes a function of a shared class in a hidden way", () => {
+  const code = `const f = () => new Proxy({}, { get: () => ${COUNTER} }).map(f);`;
+  const path = save(`${code} class A { next() { return f(); } }`, NEXT);
+  expect(() => run(path)).toThrow(/not extensible.*a\.ts:1\)/);
 });
 
 test("gives the line of an error in a shared class", () => {
