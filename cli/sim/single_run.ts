@@ -47,7 +47,7 @@ export async function writeReport(run: SingleRun, plain?: SimulationOutcome): Pr
   if (report === undefined) return;
   const isShown = thread.protocolSource !== undefined && scenario.robots <= DETAILED_ROBOTS_MAX;
   const task = { kind: "record", scenario, withoutShow: isShown ? plain : undefined } as const;
-  const { recorded } = await performMuted<"record">(run, task, isShown ? "in show, " : "");
+  const { recorded } = await performInWorker<"record">(run, task, isShown);
   const { outcome, ...replay } = recorded;
   const [first] = outcome.violations;
   if (first?.checker === PROTOCOL_ERROR) throw protocolFailure(first.what, run.repeatCommand);
@@ -67,7 +67,7 @@ export async function writeReport(run: SingleRun, plain?: SimulationOutcome): Pr
 export async function prepareLocalRun(run: SingleRun): Promise<SimulateAsync<RobotScenario>> {
   const { scenario, thread, repeatCommand } = run;
   const isSafe = isAntiEntropy(scenario.protocol) || isSafeOnThisThread(thread);
-  const trial = isSafe ? undefined : await performMuted<"one">(run, { kind: "one", scenario });
+  const trial = isSafe ? undefined : await performInWorker<"one">(run, { kind: "one", scenario });
   await writeReport(run, trial?.outcome);
   const { loadSimulator } = await import("../../lab/sweep/load_simulator.ts");
   const { simulate } = await loadSimulator(thread.simulator?.href);
@@ -84,17 +84,22 @@ export async function prepareLocalRun(run: SingleRun): Promise<SimulateAsync<Rob
   };
 }
 
-/** @throws UserError (exit code 2) if the worker dies. Its reason then starts with `place`. */
-async function performMuted<K extends SimulationTask["kind"]>(
+/**
+ * Repeats a run, and drops its logs unless it `isShown`, because no other run calls `show`.
+ *
+ * @throws UserError (exit code 2) if the worker dies.
+ */
+async function performInWorker<K extends SimulationTask["kind"]>(
   { scenario, thread: options, repeatCommand }: SingleRun,
   task: Extract<SimulationTask, { readonly kind: K }>,
-  place = "",
+  isShown = false,
 ) {
-  const thread = new SimThread({ ...options, isMuted: true });
+  const thread = new SimThread({ ...options, isMuted: !isShown });
   try {
     return await thread.perform<K>(task);
   } catch (error) {
     if (!(error instanceof WorkerExitError)) throw error;
+    const place = isShown ? "in show, " : "";
     throw crashFailure(scenario.protocol.name, place + error.message, repeatCommand);
   } finally {
     await thread.terminate();

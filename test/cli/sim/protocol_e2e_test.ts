@@ -300,6 +300,13 @@ describe("a mistake in a protocol", () => {
   });
 });
 
+test("a report prints what show logs", async () => {
+  writeProtocol(`return { show: () => (console.log("drawing", robot.id), {}) };`, false);
+  const { stderr } = await startHearsay("sim --protocol mine.js --report a.html".split(" "))
+    .finished;
+  expect(stderr).toContain("drawing 7");
+});
+
 describe("an observed run", () => {
   test("keeps its rounds after Ctrl-C, even if it hangs", REQUIRES_LINUX, async () => {
     const cwd = tempDirectory();
