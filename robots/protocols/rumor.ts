@@ -35,7 +35,8 @@ const rumor: Protocol<RumorParameters> = {
 
     return {
       onTick() {
-        learnedThisRound.clear();
+        // Clearing even an empty set allocates a new table.
+        if (learnedThisRound.size > 0) learnedThisRound.clear();
         if (hot.size === 0) return;
         for (const peer of robot.randomNeighbors(fanout)) {
           for (const words of robot.batches(hot.keys())) robot.send(peer, "rumor", { words });
