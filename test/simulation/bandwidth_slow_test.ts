@@ -33,8 +33,9 @@ import { AntiEntropy }`,
   },
   {
     file: "lab/simulator/robot_states.ts",
-    find: "const behavior = protocol ?? antiEntropy;",
+    find: "const behavior = runner ?? antiEntropy;",
     replace: `const random = seededRandom([scenario.seed, id, generation].join());
+  if (typeof replica === "function") replica = replica(id);
   const link = new LinkWindows(1);
   for (const window of [link.upload, link.download])
     for (let i = 0; i < 8 * random(); i++) window.record(window.bytes, 4000 * random() ** 8, 0);
