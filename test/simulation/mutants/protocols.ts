@@ -30,7 +30,7 @@ export const PROTOCOL_MUTANTS: readonly Mutant[] = [
       {
         name: "protocol-merges-echo",
         find: "    if (sender < 0 ||",
-        replace: "    if (sender < 0) robot.merge(message, nowMs, effects);\n    if (sender < 0 ||",
+        replace: "    if (sender < 0) host.merge(message, nowMs, effects);\n    if (sender < 0 ||",
         description: "learns words from an echo without telling the protocol",
       },
       {
