@@ -8,7 +8,7 @@ import { numberOf, type RobotId } from "../../lib/ids.ts";
 /** An immutable list of robot IDs with constant-time lookup by position or ID. */
 export class Roster {
   readonly #ids: readonly RobotId[];
-  /** Created on first use, because most robots are at the position that their number gives. */
+  /** Created on first use. Usually r7 is at position 6, so no lookup is needed. */
   #positions: Map<RobotId, number> | undefined;
 
   /** Creates a roster from a copy of `ids`. */

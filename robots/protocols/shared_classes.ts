@@ -56,7 +56,8 @@ export function shareClasses(files: readonly ParsedFile[]): void {
     new Set(all.flatMap((each) => (each.role === role ? pathOf(each.node) : [])));
   const isPlain = named("FunctionDeclaration.id").isDisjointFrom(named("NewExpression.callee"));
   if (isPlain && named("ClassDeclaration.id").size === 0) return;
-  // Unless a wrapper calls it, `start` has the same parameters whenever it has the same robot.
+  // A class in `start` is kept for one `robot` object, whose parameters never change. A protocol that
+  // wraps another could call `start` with other parameters, so such classes are then not shared.
   const isWrapped = all.some((place) => keyRead(place) === "start");
   const blocks = files.flatMap((file) =>
     file.places
