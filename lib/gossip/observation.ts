@@ -5,6 +5,7 @@
  * @module
  */
 import { formatThousands, pluralize } from "../format.ts";
+import type { AimedFaultRecord } from "./aimed_faults.ts";
 import type { Reading } from "./measurements.ts";
 
 /** Finite numbers by name. A name that has no value in a round is absent. */
@@ -37,6 +38,8 @@ export interface RunObservation {
   readonly notes: readonly string[];
   /** The remedy for the observer's own note, which is then the first. It may name options. */
   readonly advice?: string | undefined;
+  /** The faults that the observer has ordered. Absent if there are none. */
+  readonly faults?: readonly AimedFaultRecord[] | undefined;
   /** Number of robots that do not crash for good. */
   readonly survivors: number;
   /** The survivors' ticks and costs until the last round. Null if a real run cannot tell. */

@@ -17,7 +17,7 @@ type Class = { readonly prototype: object };
 const NO_CLASSES = { __proto__: null };
 
 const USE_RANDOM = "use robot.random()";
-const USE_TICKS = "read robot.nowMs, and act in onTick";
+const USE_TICKS = "read robot.nowMs, and act in onTick or with robot.after";
 const USE_ARGUMENTS = "use only the robot, parameters and variables";
 
 /** The globals that a protocol cannot use, and what it should do instead. */

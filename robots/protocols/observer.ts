@@ -5,6 +5,7 @@
  * @module
  */
 import { capitalize, formatThousands, pluralize, quote } from "../../lib/format.ts";
+import { type AimedFault, FaultOrders } from "../../lib/gossip/aimed_faults.ts";
 import { describeStreamEnd, publishAtMs } from "../../lib/gossip/deliveries.ts";
 import {
   CURVE_COLUMNS,
@@ -13,6 +14,7 @@ import {
 } from "../../lib/gossip/observation.ts";
 import type { RunEnding } from "../../lib/gossip/result.ts";
 import { isObject } from "../../lib/json.ts";
+import { KeyedRandom } from "../../lib/random.ts";
 import { listSettings, settingColumn } from "../settings.ts";
 import {
   describeProtocolException,
@@ -59,7 +61,7 @@ const NAMES_MAX = 32;
 const TEXT_CHARACTERS_MAX = 300;
 
 export interface ObserverRunnerOptions {
-  readonly run: RunSchedule & { readonly robots: number };
+  readonly run: RunSchedule & { readonly robots: number; readonly seed: string };
   /** The file, unless the protocol is built in. */
   readonly module?: ProtocolModule | undefined;
   /** The time by which all planned faults have started, or 0. `done` counts only after it. */
@@ -83,7 +85,11 @@ export function describeObserverFailure(
 }
 
 export class ObserverRunner {
+  /** The faults that the latest round has ordered. Each needs a call of {@linkcode recordFault}. */
+  orders: readonly AimedFault[] = [];
   readonly #options: ObserverRunnerOptions;
+  readonly #faults: FaultOrders;
+  readonly #draws: KeyedRandom;
   readonly #curve: ObservedRound[] = [];
   /** Maps each name to the type of its values so far. A single number makes it a number. */
   readonly #names = new Map<string, "none" | "boolean" | "number">();
@@ -105,6 +111,8 @@ export class ObserverRunner {
   /** Runs none of the protocol's code. Only {@linkcode observe} does. */
   constructor(options: ObserverRunnerOptions) {
     this.#options = options;
+    this.#faults = new FaultOrders(options.run.robots);
+    this.#draws = new KeyedRandom(`${options.run.seed}:observer`);
   }
 
   /** The round whose reports {@linkcode observe} expects, or `undefined` once the run has ended. */
@@ -138,7 +146,13 @@ export class ObserverRunner {
       answer: this.#answer,
       notes,
       advice: this.#advice,
+      faults: this.#faults.records.length > 0 ? this.#faults.records : undefined,
     };
+  }
+
+  /** Records when an order was carried out, or with `undefined` that it was skipped. */
+  recordFault(index: number, atMs: number | undefined): void {
+    this.#faults.record(index, atMs);
   }
 
   /**
@@ -154,7 +168,9 @@ export class ObserverRunner {
     const round = this.#nextRound!;
     const row = { round, timeMs: observedAtMs(run, round), robotsUp: reports.size, missingReports };
     try {
-      const { done, answer, violation, note, ...numbers } = this.#call(reports, round, row.timeMs);
+      const result = this.#call(reports, round, row.timeMs);
+      const { done, answer, violation, note, faults, ...numbers } = result;
+      this.orders = this.#faults.add(faults, row.timeMs);
       if (done !== undefined && typeof done !== "boolean")
         throw new Error(`done must be true or false, got ${quote(done)}`);
       this.#answer = textOf("answer", answer);
@@ -187,7 +203,13 @@ export class ObserverRunner {
     while ((crashes.schedule[this.#crashCount]?.atMs ?? Infinity) <= timeMs)
       for (const robot of crashes.schedule[this.#crashCount++]!.robots)
         this.#crashed.add(robot + 1);
-    const context = new RoundContext(this.#crashed, () => inTransitSinceMs(timeMs));
+    this.#draws.select(round);
+    const context = new RoundContext(
+      this.#crashed,
+      this.#faults.happenedBy(timeMs),
+      this.#draws.next,
+      () => inTransitSinceMs(timeMs),
+    );
     const result: unknown = observer(reports, round, timeMs, context);
     if (isObject(result) && !(Symbol.iterator in result)) return result;
     const found = result instanceof Map ? "a Map" : quote(result);
@@ -239,6 +261,7 @@ export class ObserverRunner {
   #eventAfter(timeMs: number): string | undefined {
     const { run, lastFaultMs } = this.#options;
     if (lastFaultMs > 0 && timeMs <= lastFaultMs) return "a planned fault";
+    if (this.#faults.isPending) return "a fault that it had ordered";
     const lastWordMs = run.stream ? publishAtMs(run.stream, wordCountOf(run) - 1) : -Infinity;
     return timeMs <= lastWordMs ? "the last word was published" : undefined;
   }
@@ -298,10 +321,19 @@ function textOf(key: string, value: unknown): string | undefined {
 /** This is a class because an object literal with a getter slows down the garbage collector. */
 class RoundContext implements ObserverContext {
   readonly crashed: ReadonlySet<number>;
+  readonly faults: readonly AimedFault[];
+  readonly random: () => number;
   readonly #inTransitSinceMs: () => number;
 
-  constructor(crashed: ReadonlySet<number>, inTransitSinceMs: () => number) {
+  constructor(
+    crashed: ReadonlySet<number>,
+    faults: readonly AimedFault[],
+    random: () => number,
+    inTransitSinceMs: () => number,
+  ) {
     this.crashed = crashed;
+    this.faults = faults;
+    this.random = random;
     this.#inTransitSinceMs = inTransitSinceMs;
   }
 

@@ -28,6 +28,9 @@ const FIXED_MEMBERS = [
   "random",
   "randomNeighbors",
   "send",
+  "after",
+  "persist",
+  "restore",
 ] as const satisfies (keyof ProtocolRobot)[];
 
 /** Takes the place of a live member in an unfinished copy, unless a later property overrides it. */

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { AimedFault, FaultOrder } from "../../lib/gossip/aimed_faults.ts";
 
 /**
  * A gossip protocol.
@@ -43,9 +44,9 @@ export interface Protocol<Parameters = object, Data = unknown, Report = unknown>
   /**
    * Starts the protocol on one robot, at time zero or when it comes up later. It may send messages.
    * Keep state in local variables. After a crash, `start` is called again, and the robot knows only
-   * its own share of the secret. Without a promise of convergence, the protocol then sees no words
-   * at all, so that a restart does not publish them a second time. In a stream of words, the share
-   * consists of the words that the robot has published so far.
+   * what it has persisted, and its own share of the secret. Without a promise of convergence, the
+   * protocol then sees no words at all, so that a restart does not publish them a second time. In a
+   * stream of words, the share consists of the words that the robot has published so far.
    */
   start(robot: ProtocolRobot<Data>, parameters: Parameters): ProtocolHandlers<Data, Report>;
   /**
@@ -81,12 +82,19 @@ export interface ObserverContext {
    * 10 s and past the last round. A real run estimates it from the latency and the fault plan.
    */
   readonly inTransitSinceMs: number;
+  /**
+   * The observer's own faults that have started by this round, oldest first. Each `atMs` is the time at
+   * which it really did, which in a real run can be later than ordered.
+   */
+  readonly faults: readonly AimedFault[];
+  /** Returns a number in [0, 1) that is derived from the run's seed. */
+  readonly random: () => number;
 }
 
 /** An observer's findings in one round. */
 export interface ObserverResult {
   /**
-   * `true` ends the run, unless a planned fault or a word of a stream is still to come, or reports are
+   * `true` ends the run, unless a planned or ordered fault or a word of a stream is still to come, or reports are
    * missing. If it is still `false` in the last round, the run has timed out.
    */
   readonly done?: boolean | undefined;
@@ -97,6 +105,11 @@ export interface ObserverResult {
   readonly answer?: string | false | undefined;
   /** A broken rule, in one sentence. It fails the run, which the simulator then shrinks. */
   readonly violation?: string | false | undefined;
+  /**
+   * Faults to inject, such as `[{ kind: "crash", robot: leader, forMs: 500 }]`. One for a robot that is
+   * down by then is skipped, as is a pause of a paused robot.
+   */
+  readonly faults?: readonly FaultOrder[] | false | undefined;
   /** A remark that is shown with the results if this round is the last. */
   readonly note?: string | false | undefined;
   /** As a string, the remedy for `note`. Name options only here, because a page has no command line. */
@@ -106,12 +119,12 @@ export interface ObserverResult {
    * this round. A boolean is recorded as 1 or 0, so its mean over many runs is a probability.
    * There can be 32 names of up to 32 letters, digits and `_`. Each becomes a column and a curve.
    */
-  readonly [name: string]: number | string | boolean | undefined;
+  readonly [name: string]: number | string | boolean | readonly FaultOrder[] | undefined;
 }
 
 /** The functions through which one robot runs a protocol. They must not be `async`. */
 export interface ProtocolHandlers<Data = unknown, Report = unknown> {
-  /** Called once per gossip round. A busy machine skips ticks, so use `robot.nowMs` for timeouts. */
+  /** Called once per gossip round. A busy machine skips ticks, so use `robot.after` for timeouts. */
   onTick?(): void;
   /**
    * Called for each message from a neighbor, after the robot has merged its words. In a stream, each
@@ -200,6 +213,18 @@ export interface ProtocolRobot<Data = unknown> {
    *   The error ends the run, even if the protocol catches it.
    */
   readonly send: (to: number, name: string, payload?: ProtocolPayload<Data>) => void;
+  /**
+   * Calls `callback` once, after `delayMs`, and returns a function that cancels the call. A crash cancels
+   * it too, and a pause postpones it. A robot can have 10,000 timers, and is not idle while it has one.
+   */
+  readonly after: (delayMs: number, callback: () => void) => () => void;
+  /**
+   * Replaces the robot's durable state with a copy of `value`, a JSON value of at most 64 KiB.
+   * No later message leaves before the value is durable.
+   */
+  readonly persist: (value: unknown) => void;
+  /** Returns a copy of the value that the robot has last persisted, even before a crash, or `undefined`. */
+  readonly restore: () => unknown;
 }
 
 /** The content of an outgoing message. It is copied when the message is sent. */
