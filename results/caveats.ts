@@ -10,7 +10,6 @@ import { describeCongestion } from "../lib/gossip/network.ts";
 import type { Damage } from "../lib/gossip/result.ts";
 import { convergenceRounds } from "../lib/gossip/spread_rounds.ts";
 import { CONVERGENCE, PROTOCOL_ERROR } from "../lib/simulation/exceptions.ts";
-import { VIRTUAL_MS_MAX } from "../lib/simulation/scenario.ts";
 import {
   hasWinner,
   hasWords,
@@ -355,7 +354,7 @@ function findUnfinished(run: RunFacts, option: Spelling): Finding | Absent {
   const timeout = option.timeoutMs;
   const endFaults = `with ${option.faultMs}`;
   if (describeCongestion(uploads)) {
-    // Declared sizes have already extended a default time limit as far as virtual time allows.
+    // Declared sizes have already extended a default time limit as far as it can grow.
     const isExtended = result.messagesWithDeclaredSize && !setup.hasFixedLimit;
     return [
       "the run did not finish in time",
@@ -372,8 +371,8 @@ function findUnfinished(run: RunFacts, option: Spelling): Finding | Absent {
       ];
     return protocol.promisesConvergence
       ? [
-          `${active} when virtual time ended after ${formatDuration(VIRTUAL_MS_MAX)}`,
-          `reduce ${option.gossipMs}`,
+          `${active} after ${formatDuration(result.measurements!.end.timeMs)} of virtual time`,
+          `reduce ${option.gossipMs}, or allow more time with ${option.deadlineMs}`,
         ]
       : [`${active} at the time limit`, `${idle}, or increase ${option.deadlineMs}`];
   }

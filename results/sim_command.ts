@@ -11,13 +11,7 @@ import { DELAY_MS_MAX, type FaultPlan, isOutageRule, type Rule } from "../lib/fa
 import { restrictPlan } from "../lib/faults/restrict_plan.ts";
 import { ownCommand } from "../lib/platform/own_command.ts";
 import { hasFlowControl, type RunConfig } from "../robots/redis/run_config.ts";
-import {
-  hasWinner,
-  hasWords,
-  isAntiEntropy,
-  lastObservedRound,
-  withParameters,
-} from "../robots/protocols/choice.ts";
+import { hasWinner, hasWords, isAntiEntropy } from "../robots/protocols/choice.ts";
 import { formatTopology } from "../lib/gossip/topology.ts";
 import {
   durationOrRange,
@@ -27,10 +21,9 @@ import {
   protocolSettings,
 } from "../robots/settings.ts";
 import { jsonArgument } from "../ui/terminal/printable.ts";
-import { VIRTUAL_MS_MAX } from "../lib/simulation/scenario.ts";
 import { latencyArgument } from "../lib/gossip/network.ts";
 
-/** Longest quiet period or time limit to pass on. Virtual time ends after about an hour. */
+/** Longest quiet period or time limit to pass on. Longer ones take too many ticks to simulate. */
 const DURATION_MS_MAX = 600_000;
 
 /**
@@ -44,11 +37,9 @@ export function simCommandOf(
   // Only the default time limits include an idle timeout.
   const hasTimeout = config.idleTimeoutMs === undefined;
   const restricted = restrictPlan(plan, config.robots);
-  const rounds = Math.floor(VIRTUAL_MS_MAX / config.gossipMs) - 1;
-  const isTooLong = protocol.isObserved && !stream && lastObservedRound(config) > rounds;
   const args = settingArguments({
     ...plainSettings(config, "simulated"),
-    ...protocolSettings(isTooLong ? withParameters(protocol, { rounds }) : protocol),
+    ...protocolSettings(protocol),
     topology: topology && formatTopology(topology),
     latency: network?.latency && latencyArgument(network.latency),
     mbitPerSec: network?.mbitPerSec,
@@ -75,7 +66,6 @@ export function simCommandOf(
       "Simulated robots need no time to load after a crash.",
     !isDeepStrictEqual(restricted, plan) && "Faults of robots that may join later are omitted.",
     hasFlowControl(config) && "Flow control and the link to Redis are not simulated.",
-    isTooLong && "The limit on rounds is lower, because virtual time ends after about an hour.",
     quietMs > DURATION_MS_MAX && "The quiet period is too long to simulate.",
   ];
   return { command: ownCommand("sim", args), caption: sentences.filter(Boolean).join(" ") };

@@ -58,9 +58,10 @@ export type Setting = {
   readonly default?: number | string | boolean;
   /** The default as `--help` states it, if a planner computes it instead of using `default`. */
   readonly defaultText?: string;
-  /** The group and the default of a real run, if they differ. */
+  /** The group, the range and the default of a real run, if they differ. */
   readonly real?: {
     readonly group?: "Secret";
+    readonly range?: readonly [min: number, max: number];
     readonly default?: number | string;
     readonly defaultText?: string;
   };
@@ -274,9 +275,12 @@ export const SETTINGS = {
     group: "Gossip",
     description: "time limit of the run",
     type: "duration",
-    range: [1, DAY_MS],
+    range: [1, VIRTUAL_MS_MAX],
     defaultText: "5,200 rounds of virtual time for ten robots with faults; 10m for a test file",
-    real: { defaultText: "1m without progress, more for a large or slow run, 24h with --control" },
+    real: {
+      range: [1, DAY_MS],
+      defaultText: "1m without progress, more for a large or slow run, 24h with --control",
+    },
     partOf: "ending",
   },
   inboxMax: {

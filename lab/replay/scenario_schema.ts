@@ -15,6 +15,7 @@ import {
   type PlainSettings,
 } from "../../robots/settings.ts";
 import { planSchema } from "../../lib/simulation/replay_file.ts";
+import { VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
 import { timeMs, COMMON_FIELDS } from "../../lib/simulation/scenario_replay.ts";
 import { BANDWIDTH_RANGE, LATENCY_MS_MAX, REGIONS_MAX } from "../../lib/gossip/network.ts";
 
@@ -123,6 +124,7 @@ export const robotScenario = z
       ...COMMON_FIELDS,
       ...plainFields,
       words: integer(...SETTINGS.words.range),
+      isLong: z.literal(true).exactOptional(),
       hasFixedLimit: z.boolean("true or false").exactOptional(),
       fileBytes: integer(1, WORDS_MAX * CHUNK_BYTES_MAX).exactOptional(),
       wordBytes: integer(1, CHUNK_BYTES_MAX).exactOptional(),
@@ -140,7 +142,7 @@ export const robotScenario = z
         )
         .exactOptional(),
       plan: planSchema,
-      faultsMs: timeMs(0),
+      faultsMs: timeMs(0, VIRTUAL_MS_MAX),
       convergenceRoundsMax: integer(0, Number.MAX_SAFE_INTEGER),
       heal: z.boolean("true or false").exactOptional(),
       skippedTicks: z.array(skippedTick, "an array").readonly().exactOptional(),

@@ -7,7 +7,12 @@ import { DEFAULT_PROTOCOL, type ProtocolChoice } from "../../robots/protocols/ch
 import type { WordStream } from "../../lib/gossip/deliveries.ts";
 import type { TopologyChoice } from "../../lib/gossip/topology.ts";
 import { DELAY_MS_MAX, type FaultPlan } from "../../lib/faults/plan.ts";
-import { COMMON_DEFAULTS, type Scenario, VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
+import {
+  COMMON_DEFAULTS,
+  HORIZON_US,
+  type Scenario,
+  VIRTUAL_MS_MAX,
+} from "../../lib/simulation/scenario.ts";
 import {
   plainSettings,
   SETTINGS,
@@ -74,6 +79,8 @@ export interface RobotScenario extends Scenario, PlainSettings<"simulated"> {
    * @default false
    */
   readonly hasFixedLimit?: boolean;
+  /** Whether the settings call for more virtual time than {@linkcode HORIZON_US}. */
+  readonly isLong?: true;
   /**
    * Gossip ticks to skip. The shrinker sets this field when it reduces a failing scenario.
    *
@@ -97,6 +104,11 @@ export const DEFAULT_SCENARIO: RobotScenario = {
   convergenceRoundsMax: convergenceRounds(SETTINGS.robots.default),
 };
 
+/** Returns the time at which a run's virtual time ends. */
+export function virtualUsMax({ isLong }: Pick<RobotScenario, "isLong">): number {
+  return isLong ? 1000 * VIRTUAL_MS_MAX : HORIZON_US;
+}
+
 /**
  * Returns how far declared sizes can extend the time limit of a run whose faults never end. The rest of
  * virtual time is kept for the events that the last round and the faults schedule.
@@ -104,7 +116,10 @@ export const DEFAULT_SCENARIO: RobotScenario = {
 export function timeLimitMsMax(scenario: RobotScenario): number {
   const { faultsMs, gossipMs, network, hasFixedLimit } = scenario;
   if (hasFixedLimit || network?.mbitPerSec === undefined) return faultsMs;
-  return Math.max(faultsMs, Math.floor(VIRTUAL_MS_MAX - DELAY_MS_MAX - 2 * gossipMs));
+  return Math.max(
+    faultsMs,
+    Math.floor(virtualUsMax(scenario) / 1000 - DELAY_MS_MAX - 2 * gossipMs),
+  );
 }
 
 /** Returns the latency of a scenario's links or, if it has none, the range of its messages. */

@@ -17,7 +17,7 @@ import {
   type WorldState,
 } from "./goal.ts";
 import { ResultPublishing } from "./result_publishing.ts";
-import { timeLimitMsMax } from "./scenario.ts";
+import { timeLimitMsMax, virtualUsMax } from "./scenario.ts";
 import { WHEEL_US_MAX } from "./timing_wheel.ts";
 import { describeCongestion } from "../../lib/gossip/network.ts";
 
@@ -329,7 +329,8 @@ export class SecretGoal implements RunGoal {
         this.#healUs + medium.extraTimeUs,
         1000 * timeLimitMsMax(this.#options.scenario),
       );
-    return Math.min(this.#deadlineUs(), WHEEL_US_MAX - this.#gossipUs - END_MARGIN_US);
+    const lastUs = virtualUsMax(this.#options.scenario);
+    return Math.min(this.#deadlineUs(), lastUs - this.#gossipUs - END_MARGIN_US);
   }
 
   #end(): void {

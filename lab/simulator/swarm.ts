@@ -25,9 +25,9 @@ import {
   RULE_KINDS,
   type RuleKind,
 } from "../../lib/faults/plan.ts";
-import { VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
+import { HORIZON_MS } from "../../lib/simulation/scenario.ts";
 import { SwarmRandom } from "../../lib/simulation/swarm_random.ts";
-import { type RobotScenario, storedEdgesMax } from "./scenario.ts";
+import { type RobotScenario, storedEdgesMax, virtualUsMax } from "./scenario.ts";
 import { drawRule, withRandomWindow } from "../../lib/simulation/swarm_rules.ts";
 import {
   fixedLengthMs,
@@ -74,9 +74,6 @@ const PHASE_PERIODS_MIN = 5;
 /** Maximum duration of a fault phase that is not prolonged, in gossip periods. */
 export const PHASE_PERIODS_MAX = 15;
 
-/** The latest end of prolonged faults and runs. It leaves time for the events that they schedule. */
-const END_MS_MAX = VIRTUAL_MS_MAX - DELAY_MS_MAX;
-
 /** Exchange modes to pick from. Push-pull is the default, so it gets double weight. */
 const EXCHANGES: readonly Exchange[] = ["push-pull", "push-pull", "pull", "push"];
 
@@ -120,7 +117,7 @@ export function swarmScenario(
   const lateMax = fixed.includes("faultsMs") ? 0 : lateRoundsMax({ ...base, seed });
   const lateRounds = lateMax > 0 && first.chance(0.5) ? first.integer(1, lateMax) : 0;
   if (lateRounds > 0)
-    drawn.faultsMs = Math.min(drawn.faultsMs + lateRounds * base.gossipMs, END_MS_MAX);
+    drawn.faultsMs = Math.min(drawn.faultsMs + lateRounds * base.gossipMs, latestEndMs(base));
   for (const name of fixed) restoreSetting(drawn, base, name);
   const { exchange, fanout, ...settings } = drawn;
   // In another protocol, parameters with these names may have other meanings and ranges.
@@ -156,7 +153,12 @@ function lateRoundsMax(run: RobotScenario): number {
   const own = isAntiEntropy(protocol) ? 0 : convergenceRounds(robots);
   const rounds = own + topologyRounds(run) + transferRounds(run) + networkRounds(run);
   // Most of virtual time is kept for the recovery.
-  return Math.min(rounds, Math.floor(VIRTUAL_MS_MAX / 4 / gossipMs));
+  return Math.min(rounds, Math.floor(HORIZON_MS / 4 / gossipMs));
+}
+
+/** Returns the latest end of prolonged faults and runs. It leaves time for the events that they schedule. */
+function latestEndMs(run: RobotScenario): number {
+  return Math.floor(virtualUsMax(run) / 1000) - DELAY_MS_MAX;
 }
 
 /**
@@ -165,7 +167,7 @@ function lateRoundsMax(run: RobotScenario): number {
  */
 function prolonged(run: RobotScenario, lateRounds: number): RobotScenario {
   const { protocol, gossipMs, stream } = run;
-  const spareMs = END_MS_MAX - gossipMs - (fixedLengthMs(run) ?? Infinity);
+  const spareMs = latestEndMs(run) - gossipMs - (fixedLengthMs(run) ?? Infinity);
   const added = Math.min(lateRounds, Math.floor(spareMs / gossipMs));
   if (added <= 0) return run;
   if (stream)
@@ -241,7 +243,7 @@ export function roundsAllowed(scenario: Omit<RobotScenario, "convergenceRoundsMa
     networkRounds(scenario) +
     Math.ceil(extraMs / gossipMs);
   if (scenario.protocol.promisesConvergence) return rounds;
-  const roundsMax = Math.floor(VIRTUAL_MS_MAX / 2 / gossipMs);
+  const roundsMax = Math.floor(HORIZON_MS / 2 / gossipMs);
   return Math.max(rounds, Math.min(TIME_LIMIT_FACTOR * rounds, roundsMax));
 }
 

@@ -27,7 +27,7 @@ export const DEFAULT_LATENCY: LatencyRange = { minMs: 1, maxMs: 10 };
  */
 export const SYNCHRONOUS_LATENCY: LatencyRange = { minMs: 1, maxMs: 1 };
 
-/** The largest one-way latency. A simulation has time for only about 70 such hops. */
+/** The largest one-way latency. A default time limit allows at most about 70 such hops. */
 export const LATENCY_MS_MAX = 60_000;
 
 /** The limits of `--bandwidth` in Mbit/s: 100 bit/s and 1 Tbit/s. */
@@ -49,7 +49,7 @@ export const UPLOAD_BYTES_MAX: number = 16 * 1024 * 1024;
 const SIZE_BYTES_MAX = 1_000_000_000;
 
 /**
- * The longest transmission of a declared size. A simulation has time for only two of them, and a full
+ * The longest transmission of a declared size. A default time limit allows only two of them, and a full
  * queue of them still fits in the 32 bits of a timer.
  */
 const TRANSMISSION_MINUTES_MAX = 30;

@@ -4,6 +4,7 @@
  * @module
  */
 import type { FaultPlan } from "../faults/plan.ts";
+import { DAY_MS } from "../format.ts";
 
 /** The complete input of a simulated run. The same scenario always produces the same run. */
 export interface Scenario {
@@ -22,8 +23,12 @@ export interface Scenario {
 /** The defaults of every simulator: the first seed, and the latency of messages that have jitter. */
 export const COMMON_DEFAULTS = { seed: "1", latencyMs: 1, latencyJitterMs: 9 };
 
+/** Maximum virtual duration of a run of robots. Its milliseconds fit in the 31 bits of an event's field. */
+export const VIRTUAL_MS_MAX: number = 21 * DAY_MS;
+
 /**
- * Maximum virtual duration of a simulation, in milliseconds: about 71 minutes. The lab's timing
- * wheel counts microseconds in 32 bits.
+ * About 71 minutes. A run that is stuck must not tick for weeks, so default limits grow no further,
+ * unless the settings call for a longer run. It also bounds a latency.
  */
-export const VIRTUAL_MS_MAX = Math.floor((2 ** 32 - 1) / 1000);
+export const HORIZON_US: number = 2 ** 32 - 1;
+export const HORIZON_MS: number = Math.floor(HORIZON_US / 1000);

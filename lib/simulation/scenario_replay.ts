@@ -5,7 +5,7 @@
  */
 import { z } from "zod";
 import { programPlanSchema, replayFormat } from "./replay_file.ts";
-import { VIRTUAL_MS_MAX } from "./scenario.ts";
+import { HORIZON_MS } from "./scenario.ts";
 
 /** One microsecond, the simulator's time resolution. */
 const LATENCY_MS_MIN = 0.001;
@@ -53,8 +53,8 @@ export const programScenario = z.strictObject({
 /** The format that `simulate()` and `hearsay sim FILE` write. */
 export const PROGRAM_REPLAY = scenarioReplayFormat(programScenario);
 
-/** Returns a schema for a virtual time of at least `min` milliseconds. */
-export function timeMs(min: number): z.ZodNumber {
-  const required = `a number from ${min} to ${VIRTUAL_MS_MAX}`;
-  return z.number(required).min(min, required).max(VIRTUAL_MS_MAX, required);
+/** Returns a schema for a virtual time in milliseconds. */
+export function timeMs(min: number, max = HORIZON_MS): z.ZodNumber {
+  const required = `a number from ${min} to ${max}`;
+  return z.number(required).min(min, required).max(max, required);
 }

@@ -28,7 +28,7 @@ import { violationText } from "../../lab/sweep/robot_target.ts";
 import { runSweep, type SweepTarget } from "../../cli/sim/run.ts";
 import { cutShortRemark } from "../../lib/simulation/shrinking.ts";
 import { replayTest, testTarget, traceTest } from "../../cli/sim/test_file.ts";
-import { type Scenario, VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
+import { type Scenario, HORIZON_MS } from "../../lib/simulation/scenario.ts";
 import { loadSimulator } from "../../lab/sweep/load_simulator.ts";
 import { SCENARIO_REPLAY } from "../../cli/sim/replay_format.ts";
 import { SEED_MAX, seedOf } from "../../lib/simulation/seeds.ts";
@@ -96,7 +96,7 @@ export function simulateCommand(simulator?: URL): Command {
         "--fault-duration",
         "faultMs",
         "time at which faults end (default: 10 to 90 s, depending on the seed)",
-        { maxMs: VIRTUAL_MS_MAX },
+        { maxMs: HORIZON_MS },
       ),
     )
     .option("--faults <file>", "fault plan in JSON, instead of random network faults")

@@ -13,7 +13,7 @@ import {
   describeRefusal,
   type Evidence,
 } from "../../lib/simulation/outcome.ts";
-import { VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
+import { HORIZON_MS } from "../../lib/simulation/scenario.ts";
 import type { ScenarioReplay } from "../../lib/simulation/scenario_replay.ts";
 import { parseSeeds } from "../../lib/simulation/seeds.ts";
 import { shrink } from "../../lib/simulation/shrink.ts";
@@ -282,8 +282,8 @@ function loadReplayFormat() {
 function durationRule(minMs: number): OptionRule {
   return [
     "number",
-    `a number from ${minMs} to ${VIRTUAL_MS_MAX}`,
-    (ms: number) => ms >= minMs && ms <= VIRTUAL_MS_MAX,
+    `a number from ${minMs} to ${HORIZON_MS}`,
+    (ms: number) => ms >= minMs && ms <= HORIZON_MS,
   ];
 }
 

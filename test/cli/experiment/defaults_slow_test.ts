@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { cutOffOf, type ExperimentSummary } from "../../../lab/charts/summary.ts";
 import { endMsMax } from "../../../lab/simulator/limits.ts";
 import { planSimulation } from "../../../lab/sweep/plan.ts";
-import { VIRTUAL_MS_MAX } from "../../../lib/simulation/scenario.ts";
+import { HORIZON_MS } from "../../../lib/simulation/scenario.ts";
 import { BUILT_IN_PROTOCOLS, needsStream } from "../../../robots/protocols/choice.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { hearsayInProcess } from "../in_process.ts";
@@ -108,7 +108,7 @@ describe.each(Object.entries(GRAPHS))("on a %s graph", (speed, graph) => {
     async (loss) => {
       const options = `${base} --protocol ${SPREADING.join()}${loss}`;
       const { series } = planSimulation({ ...graph, loss: 0.2 });
-      const timeoutMs = Math.floor(Math.min(10 * endMsMax(series.base), 0.8 * VIRTUAL_MS_MAX));
+      const timeoutMs = Math.floor(Math.min(10 * endMsMax(series.base), 0.8 * HORIZON_MS));
       const reported = await summaryOf(options);
       expect(compare(reported, await summaryOf(`${options} --timeout ${timeoutMs}ms`))).toBe(0);
       // A limit that is too short must leave only true bounds.

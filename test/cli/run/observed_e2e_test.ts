@@ -243,7 +243,7 @@ test("a real run starts its summary with the observer's violation", async () => 
   expect((await hearsay(args, { cwd })).stdout).toContain("The run failed: two leaders\n");
 });
 
-test("shortens the simulation of a run that could outlast virtual time", async () => {
+test("suggests a simulation of a run that lasts for hours", async () => {
   const config = { ...RUN_CONFIG, protocol, gossipMs: 10_000 };
   await expectSimulates(simCommandOf(config, { rules: [] }).command);
 });

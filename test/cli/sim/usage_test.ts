@@ -19,7 +19,7 @@ describe("hearsay sim usage errors", () => {
     [["--topology", "ring", "--robots-per-process", "2"], /cannot use --robots-per-process/],
     [["--deadline", "1s", "--loss", "0.1"], /cannot use --deadline with faults that never end/],
     [["--duplicate-count", "3"], /without --duplicate/],
-    [["--timeout", "2h", "--loss", "0.1"], /virtual time: the limit is 4,294 s/],
+    [["--timeout", "504h", "--loss", "0.1"], /virtual time: the limit is 1,814,400 s \(21 days\)/],
     [["--replay", "a", "--robots", "3"], /cannot use --robots with --replay/],
     [["--replay", "a", "--no-shrink"], /cannot use --no-shrink with --replay/],
     [["--replay", "/nowhere"], /cannot read the replay file \/nowhere: no such file$/],

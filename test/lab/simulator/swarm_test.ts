@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { ROBOTS_MAX } from "../../../robots/settings.ts";
 import { endMsMax } from "../../../lab/simulator/limits.ts";
-import { VIRTUAL_MS_MAX } from "../../../lib/simulation/scenario.ts";
+import { HORIZON_MS } from "../../../lib/simulation/scenario.ts";
 import { robotScenario } from "../../../lab/replay/scenario_schema.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { convergenceRounds } from "../../../lib/gossip/spread_rounds.ts";
@@ -172,8 +172,8 @@ test.for<[SettingValues, number]>([
     expect(robotScenario.parse(scenario)).toEqual(scenario);
     const endMs = fixedLengthMs(scenario);
     if (endMs === undefined) continue;
-    expect(endMs).toBeLessThan(VIRTUAL_MS_MAX);
-    if (2 * lengthMs < VIRTUAL_MS_MAX)
+    expect(endMs).toBeLessThan(HORIZON_MS);
+    if (2 * lengthMs < HORIZON_MS)
       expect(endMs - scenario.faultsMs).toBeGreaterThanOrEqual(lengthMs - 15 * base.gossipMs);
   }
   for (const scenario of scenarios(20, base, ["faultsMs"]))
@@ -185,5 +185,5 @@ test("roundsAllowed includes the quiet period and the fault phase", () => {
   expect(allowed).toBeGreaterThanOrEqual(convergenceRounds(10) + 20);
   expect(
     endMsMax({ ...DEFAULT_SCENARIO, faultsMs: 1000, convergenceRoundsMax: allowed }),
-  ).toBeLessThan(VIRTUAL_MS_MAX);
+  ).toBeLessThan(HORIZON_MS);
 });
