@@ -27,8 +27,11 @@ export {
 } from "./api/check_protocol.ts";
 export type { LabOptions, LabSettings } from "./api/options.ts";
 export {
+  type CombinationPercentiles,
   type ExperimentRun,
   type LabSettingLists,
+  percentilesOf,
   runExperiment,
   type RunExperimentOptions,
 } from "./api/run_experiment.ts";
+export type { RunPercentiles } from "./charts/summary.ts";

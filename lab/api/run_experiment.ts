@@ -4,10 +4,17 @@
  * @module
  */
 import type { UploadCounts } from "../../lib/gossip/network.ts";
-import type { CostPeriod, MeasureName, RowStatus } from "../charts/summary.ts";
+import {
+  type CostPeriod,
+  isInMeans,
+  type MeasureName,
+  type RowStatus,
+  type RunPercentiles,
+} from "../charts/summary.ts";
 import { costPeriodOf, isObserved } from "../experiment/combination.ts";
 import type { DeclaredSizes, RunVerdict } from "../../lib/gossip/result.ts";
 import { reportedRows, UNLIMITED_UPLOADS } from "../experiment/csv.ts";
+import { rankRuns } from "../experiment/estimates.ts";
 import { firstRunsCheck } from "../experiment/measure.ts";
 import { planExperiment, SEEDS_DEFAULT } from "../experiment/plan.ts";
 import { RowJournal } from "../experiment/journal.ts";
@@ -70,6 +77,12 @@ export interface ExperimentRun {
   readonly command: string;
 }
 
+/** The percentiles of one combination of an experiment. */
+export interface CombinationPercentiles extends Pick<ExperimentRun, "settings"> {
+  /** The measurements by CSV column. One for which no run has a finite value is absent. */
+  readonly values: Readonly<Partial<Record<MeasureName, RunPercentiles>>>;
+}
+
 const NO_PROGRESS: BatchProgress = { start: () => () => {}, close: () => {} };
 
 /**
@@ -105,6 +118,27 @@ export async function runExperiment(options: RunExperimentOptions): Promise<Expe
   } catch (error) {
     throw toOptionError(error);
   }
+}
+
+/**
+ * Returns the median, p95 and p99 of every measurement over the runs of each combination, as
+ * `hearsay experiment` does.
+ *
+ * @experimental
+ * @param rows Rows of {@linkcode runExperiment}. Those with equal `settings` form a combination.
+ */
+export function percentilesOf(rows: readonly ExperimentRun[]): CombinationPercentiles[] {
+  const combinations = Map.groupBy(rows, ({ settings }) => JSON.stringify(settings));
+  return Array.from(combinations.values(), (all) => {
+    const measured = all.filter(isInMeans);
+    const names = new Set(measured.flatMap(({ values }) => Object.keys(values)));
+    const values = Array.from(
+      names,
+      (name) => [name, rankRuns(measured, name).percentiles] as const,
+    );
+    const present = values.filter(([, { runs, runsWithoutValue }]) => runsWithoutValue < runs);
+    return { settings: all[0]!.settings, values: Object.fromEntries(present) };
+  });
 }
 
 function runsOf(

@@ -5,6 +5,7 @@
  * @module
  */
 import { formatDuration } from "../../lib/format.ts";
+import { type CumulativeStep, PERCENTILE_NAMES } from "../../lib/gossip/distribution.ts";
 import {
   categoricalAxis,
   type FigureAxis,
@@ -33,6 +34,7 @@ import {
   type ExperimentSummary,
   type Factor,
   formatMeasure,
+  formatPercentiles,
   formatUnreached,
   type MeasureName,
   measureOf,
@@ -41,7 +43,7 @@ import {
 } from "./summary.ts";
 
 /** An observed experiment has a curve for each name, such as `curve-error`, and `coverage` only if it has words. */
-export type ChartName = "measurement" | "coverage" | "cost" | `curve-${string}`;
+export type ChartName = "measurement" | "distribution" | "coverage" | "cost" | `curve-${string}`;
 
 /** The reader's choices. Each has a default that suits the data. */
 export interface ChartView {
@@ -68,8 +70,9 @@ export function chartFigure(summary: ExperimentSummary, name: ChartName, view: C
   const resolved = withDefaults(summary, curve ? { ...view, measure: curve } : view);
   const showsCosts =
     name === "cost" ||
-    (name === "measurement" && measureOf(resolved.measure, summary).kind === "cost");
-  const { measures, ...figure } = CHARTS[kind](
+    ((name === "measurement" || name === "distribution") &&
+      measureOf(resolved.measure, summary).kind === "cost");
+  const { measures, note, ...figure } = CHARTS[kind](
     showsCosts ? withCostPeriods(summary) : summary,
     resolved,
   );
@@ -78,8 +81,10 @@ export function chartFigure(summary: ExperimentSummary, name: ChartName, view: C
     marks.length === 0 && "No run has finished.",
     showsCosts && explainCosts(summary),
     explainCutOff(summary, measures),
-    describeSample(summary, kind),
+    note,
+    kind !== "distribution" && describeSample(summary, kind),
     kind !== "curve" &&
+      kind !== "distribution" &&
       summary.combinations.some(({ observed, statuses }) => observed && statuses["timed-out"]) &&
       "The means include runs that timed out.",
     marks.some((mark) => mark.kind.startsWith("partial-")) &&
@@ -127,10 +132,12 @@ function defaultCost(summary: ExperimentSummary, measure: MeasureName): MeasureN
 interface ChartContent extends Omit<Figure, "subtitle" | "notes"> {
   /** The measurements whose final values the chart shows. */
   readonly measures: readonly MeasureName[];
+  readonly note?: string | false;
 }
 
 const CHARTS = {
   measurement: measurementChart,
+  distribution: distributionChart,
   coverage: coverageChart,
   curve: curveChart,
   cost: costChart,
@@ -213,6 +220,70 @@ function measurementChart(summary: ExperimentSummary, view: ResolvedView): Chart
   };
 }
 
+function distributionChart(summary: ExperimentSummary, view: ResolvedView): ChartContent {
+  const { measure } = view;
+  const chart = cumulativeChart(summary, view, measureOf(measure, summary).label, (row) => {
+    const { cumulative, runs = 0 } = row.distributions[measure] ?? {};
+    const figures = formatPercentiles(row, measure).map(
+      (text, i) => `${PERCENTILE_NAMES[i]} ${text}`,
+    );
+    return cumulative && { cumulative, count: runs, detail: figures.join(", ") };
+  });
+  return {
+    ...chart,
+    measures: [measure],
+    title: `distribution of ${describeMeasure(measure, summary)}`,
+    y: percentAxis("runs at or below this value"),
+    note:
+      summary.combinations.some(({ distributions }) => distributions[measure]?.runsWithoutValue) &&
+      "A curve ends below 100% if some runs have no value.",
+  };
+}
+
+/** Draws a curve for each combination that rises from 0 to the share of `count` that has a value. */
+function cumulativeChart(
+  summary: ExperimentSummary,
+  view: ResolvedView,
+  label: string,
+  curveOf: (
+    row: CombinationSummary,
+  ) => { cumulative: readonly CumulativeStep[]; count: number; detail: string } | undefined,
+): Pick<Figure, "colors" | "panels" | "panelsPerGroup" | "x"> {
+  const { along, color } = assignFactors(summary, view);
+  const curves = summary.combinations.flatMap((row) => curveOf(row)?.cumulative ?? []);
+  const values = curves.map(([value]) => value);
+  // Unlike a linear axis, this keeps the fast runs apart beside a long tail.
+  const isLog = view.isLogX ?? (values.every((value) => value > 0) && needsLogScale(values));
+  const x = fittedAxis(label.replace(/ \((?!ms).*/, ""), values, { isLog });
+  const layout = arrange(summary, NO_FACTOR, color === NO_FACTOR ? along : color, (rows) =>
+    rows.map((row): FigureMark => {
+      const curve = curveOf(row);
+      if (!curve) return { kind: "missing", points: [], label: formatCount(row, 0) };
+      const points = curve.cumulative.flatMap(([value, count], i): FigurePoint[] => [
+        [value, (curve.cumulative[i - 1]?.[1] ?? 0) / curve.count],
+        [value, count / curve.count],
+      ]);
+      return {
+        kind: row.mode === "real" ? "dotted" : "line",
+        points,
+        tooltip: `${describeCombination(row)}: ${curve.detail}`,
+        ...(hasRealRuns(summary) && { legend: `${row.mode} runs` }),
+      };
+    }),
+  );
+  return { ...layout, x };
+}
+
+function percentAxis(label: string): FigureAxis {
+  const ticks = [0, 0.25, 0.5, 0.75, 1];
+  return numericAxis(
+    label,
+    ticks,
+    ticks.map((tick) => `${100 * tick}%`),
+    false,
+  );
+}
+
 function coverageChart(summary: ExperimentSummary, view: ResolvedView): ChartContent {
   const { along, color } = assignFactors(summary, view);
   const curves = summary.combinations.map(({ coverage = [] }) =>
@@ -238,13 +309,7 @@ function coverageChart(summary: ExperimentSummary, view: ResolvedView): ChartCon
       return [mean, ...runLines(row, summary.targetCoverage ?? 1)];
     }),
   );
-  const ticks = [0, 0.25, 0.5, 0.75, 1];
-  const y = numericAxis(
-    summary.isStream ? "delivered" : "highest coverage so far",
-    ticks,
-    ticks.map((tick) => `${100 * tick}%`),
-    false,
-  );
+  const y = percentAxis(summary.isStream ? "delivered" : "highest coverage so far");
   const title = summary.isStream ? "coverage against the age of a word" : "coverage over time";
   return { ...layout, measures: ["delivered"], title, x, y };
 }

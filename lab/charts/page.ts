@@ -16,7 +16,9 @@ import {
   explainCosts,
   explainCutOff,
   explainIntervals,
+  explainPercentiles,
   formatMeasure,
+  formatPercentiles,
   formatUnreached,
   measureNames,
   type MeasureName,
@@ -81,7 +83,8 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
         </ul>`
       }
       ${chartSection("measurement", "Measurement", [controls, logX, logY])}
-      ${theoryNotes.map((note) => html`<p class="hint">${note}</p>`)} ${curves}
+      ${theoryNotes.map((note) => html`<p class="hint">${note}</p>`)}
+      ${chartSection("distribution", "Distribution", [controls[0], logX])} ${curves}
       ${wordMeasureNames(summary).length > 0 && chartSection("coverage", "Coverage", logX)}
       ${costs.length > 0 && chartSection("cost", "Cost", [select("Cost", "cost", costs, describe), logX, logY])}
       <h2>Reproduce this experiment</h2>
@@ -95,8 +98,9 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
       <p class="hint">
         Each value is a mean with its 95% confidence interval.
         ${explainIntervals(summary, measures).join(" ")} If only some runs have a value, their count
-        follows it. ${explainCosts(summary)} ${summary.isStream && UNREACHED_NOTE}
-        ${explainCutOff(summary, measures)}
+        follows it. Below it are the median, p95 and p99 over the runs.
+        ${explainPercentiles(summary, measures).join(" ")} ${explainCosts(summary)}
+        ${summary.isStream && UNREACHED_NOTE} ${explainCutOff(summary, measures)}
       </p>
       <div class="wide" tabindex="0">
         <table>
@@ -155,13 +159,17 @@ function tableRow(
     row.runsOverloaded + runsCongested + runsMarked === 0;
   const estimates = measures.map((name) => {
     const unreached = formatUnreached(row, name);
-    if (unreached) return html`<strong>${unreached}</strong>`;
+    const percentiles =
+      (row.distributions[name]?.runs ?? 0) > 1 &&
+      html`<br /><span class="hint">${formatPercentiles(row, name).join(" / ")}</span>`;
+    if (unreached) return [html`<strong>${unreached}</strong>`, percentiles];
     const estimate = row.estimates[name];
     const runs = estimate?.runs ?? 0;
     return [
       estimate && formatMeasure(row, name),
       estimate && measureOf(name, summary).kind === "cost" && period,
       runs < row.runs && html` <strong>(${runs}/${row.runs})</strong>`,
+      percentiles,
     ];
   });
   const values = [

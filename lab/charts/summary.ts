@@ -5,6 +5,7 @@
  */
 import type { RunVerdict } from "../../lib/gossip/result.ts";
 import { COST_NAMES, type CostName, COSTS } from "../../lib/gossip/measurements.ts";
+import { type CumulativeStep, PERCENTILE_NAMES } from "../../lib/gossip/distribution.ts";
 import { formatObserved } from "../../lib/gossip/observation.ts";
 import type { RunMode } from "../../robots/settings.ts";
 import { formatFixed } from "../../lib/format.ts";
@@ -134,6 +135,27 @@ export interface MeanEstimate {
 }
 
 /**
+ * The percentiles of a measurement over runs, by nearest rank. One is null if too few runs support it
+ * (2, 20 and 100 are needed), or if it falls on a run without a value.
+ */
+export interface RunPercentiles {
+  readonly median: number | null;
+  readonly p95: number | null;
+  readonly p99: number | null;
+  /** Number of runs that are ranked. Like a mean, they exclude failures, violations and damaged runs. */
+  readonly runs: number;
+  /** Number of those runs that have no finite value, and therefore rank above all others. */
+  readonly runsWithoutValue: number;
+  /** Number of runs that ended before this value was final, if any did. The percentiles are then not final. */
+  readonly runsCutOff?: number;
+}
+
+export interface RunDistribution extends RunPercentiles {
+  /** Some values in ascending order, each with the number of runs that are at or below it. */
+  readonly cumulative: readonly CumulativeStep[];
+}
+
+/**
  * The mean in one round. It covers the `runs` that have a value there, of which `runsMarked` lacked
  * reports, and the last values of the runs that ended earlier.
  */
@@ -164,6 +186,8 @@ export interface CombinationSummary {
   readonly runsUnreached?: Partial<Record<MeasureName, number>>;
   /** A measurement that no run has is absent. */
   readonly estimates: Partial<Record<MeasureName, MeanEstimate>>;
+  /** The same measurements, and any latency that only some runs reached. */
+  readonly distributions: Partial<Record<MeasureName, RunDistribution>>;
   /** The values that theory predicts. Only simulated combinations that meet its assumptions have any. */
   readonly predictions: Partial<Record<MeasureName, number>>;
   /**
@@ -351,12 +375,12 @@ export function formatUnreached(
   return runsUnreached?.[name] ? `∞ in ${runsUnreached[name]}/${runs}` : undefined;
 }
 
-/** Says how a mean depends on where its runs ended, or returns `undefined` if it does not. */
+/** Says how a mean or percentile depends on where its runs ended, or returns `undefined` if it does not. */
 export function cutOffOf(
-  { estimates, observed }: CombinationSummary,
+  { distributions, observed }: CombinationSummary,
   name: MeasureName,
 ): "lower bound" | "upper bound" | "cut off" | undefined {
-  if (!estimates[name]?.runsCutOff) return undefined;
+  if (!distributions[name]?.runsCutOff) return undefined;
   if (observed?.curves[name] || name.endsWith("_per_delivery")) return "cut off";
   return name === "residue" ? "upper bound" : "lower bound";
 }
@@ -387,7 +411,33 @@ export function explainCutOff(
 
 /** Formats a combination's estimate of a measurement, which must exist, and marks a bound. */
 export function formatMeasure(row: CombinationSummary, name: MeasureName): string {
-  const text = formatEstimate(row.estimates[name]!);
+  return markCutOff(formatEstimate(row.estimates[name]!), row, name);
+}
+
+/** Formats the median, p95 and p99 of a measurement, with `-` for an empty one, and marks a bound. */
+export function formatPercentiles(row: CombinationSummary, name: MeasureName): string[] {
+  return PERCENTILE_NAMES.map((percentile) => {
+    const value = row.distributions[name]?.[percentile] ?? null;
+    return value === null ? "-" : markCutOff(formatObserved(value), row, name);
+  });
+}
+
+/** Returns the sentences that say why percentiles of these measurements may be empty. */
+export function explainPercentiles(
+  { combinations }: ExperimentSummary,
+  names: readonly MeasureName[],
+): string[] {
+  const all = combinations.flatMap(({ distributions }) =>
+    names.flatMap((name) => distributions[name] ?? []),
+  );
+  return [
+    all.some(({ runs }) => runs < 100) && "A p95 needs 20 runs, and a p99 100.",
+    all.some(({ runsWithoutValue }) => runsWithoutValue > 0) &&
+      "Runs without a value rank last, and a percentile that falls on one is empty.",
+  ].filter((sentence) => sentence !== false);
+}
+
+function markCutOff(text: string, row: CombinationSummary, name: MeasureName): string {
   const mark = cutOffOf(row, name);
   if (mark === undefined) return text;
   return mark === "cut off" ? `${text} (cut off)` : `${mark === "lower bound" ? "≥" : "≤"} ${text}`;

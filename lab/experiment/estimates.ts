@@ -1,9 +1,11 @@
 /**
- * Estimates means and probabilities, with 95% confidence intervals.
+ * Estimates means and probabilities, with 95% confidence intervals, and ranks runs for percentiles.
  *
  * @module
  */
-import type { MeanEstimate } from "../charts/summary.ts";
+import { percentileOf, PERCENTILES } from "../../lib/gossip/distribution.ts";
+import type { MeanEstimate, MeasureName, RunPercentiles } from "../charts/summary.ts";
+import type { ExperimentRow } from "./rows.ts";
 
 const CONFIDENCE = 0.95;
 
@@ -48,6 +50,26 @@ export function estimateProbability(outcomes: readonly number[]): Omit<MeanEstim
     count === 0 ? 0 : (count + CRITICAL_Z ** 2 / 2 - spread) / (runs + CRITICAL_Z ** 2);
   const interval = [lowerBound(successes), 1 - lowerBound(runs - successes)] as const;
   return { runs, mean: successes / runs, margin: null, interval };
+}
+
+/** Returns the percentiles of a measurement over runs, and its finite values in ascending order. */
+export function rankRuns(
+  rows: readonly Pick<ExperimentRow, "values" | "valuesCutOff">[],
+  name: MeasureName,
+): { percentiles: RunPercentiles; sorted: Float64Array } {
+  const values = rows.flatMap((row) => row.values[name] ?? []).filter(Number.isFinite);
+  const sorted = Float64Array.from(values).sort();
+  const runs = rows.length;
+  const runsCutOff = rows.filter(({ valuesCutOff }) => valuesCutOff?.includes(name)).length;
+  const percentiles = {
+    median: percentileOf(sorted, PERCENTILES.median, runs),
+    p95: percentileOf(sorted, PERCENTILES.p95, runs),
+    p99: percentileOf(sorted, PERCENTILES.p99, runs),
+    runs,
+    runsWithoutValue: runs - sorted.length,
+    ...(runsCutOff > 0 && { runsCutOff }),
+  };
+  return { percentiles, sorted };
 }
 
 /**

@@ -5,6 +5,7 @@
  */
 import { predict, THEORY_SCOPE } from "./theory.ts";
 import { capitalize, formatThousands, pluralize } from "../../lib/format.ts";
+import { cumulativeSteps } from "../../lib/gossip/distribution.ts";
 import { PARAMETER_START } from "../../lib/gossip/parameters.ts";
 import {
   type CombinationSummary,
@@ -20,7 +21,7 @@ import {
 } from "../charts/summary.ts";
 import { costPeriodOf, isObserved, isStream, wordSubjectOf } from "./combination.ts";
 import { summarizeCurves } from "./curves.ts";
-import { estimateMean, estimateProbability } from "./estimates.ts";
+import { estimateMean, estimateProbability, rankRuns } from "./estimates.ts";
 import { hideSecret } from "../sweep/plan.ts";
 import type { RowJournal } from "./journal.ts";
 import { type ExperimentRow, isUnreached, type RunBatch } from "./rows.ts";
@@ -42,6 +43,9 @@ import { CaveatCounts, caveatText, verdictOf } from "../../results/verdict.ts";
 const DOTS_MAX = { each: 100, all: 2000 };
 const CURVES_MAX = { each: 20, all: 240 };
 const OBSERVED_CURVES_MAX = { each: 10, all: 60 };
+
+/** The steps of a cumulative curve. It keeps its rough shape even if all of them then exceed the total. */
+const STEPS = { min: 10, each: 100, all: 2000 };
 
 /** @param chosenMeasure The measurement to show first. By default, it depends on the results. */
 export function summarize(
@@ -77,6 +81,7 @@ export function summarize(
   // An observer's number may have the name of a parameter that the experiment varies.
   const factorName = (name: string): string =>
     subject.observedNames?.includes(name) ? `${name} parameter` : name;
+  const steps = Math.max(STEPS.min, Math.min(STEPS.each, STEPS.all / batches.length));
   const theoryNotes = new Set<string>();
   const combinations = batches.flatMap((batch): CombinationSummary[] => {
     const { combination, mode } = batch;
@@ -97,7 +102,7 @@ export function summarize(
       ),
       mode,
       costPeriod: costPeriodOf(combination),
-      ...summarizeRows(rows, pick(byMeasure, DOTS_MAX), subject),
+      ...summarizeRows(rows, pick(byMeasure, DOTS_MAX), subject, steps),
     };
     const { base } = combination.simulation.series;
     const coverage = wordMeasureNames(subject).length > 0 && {
@@ -184,19 +189,24 @@ function summarizeRows(
   rows: readonly ExperimentRow[],
   drawn: readonly ExperimentRow[],
   subject: ExperimentSubject,
+  steps: number,
 ): Omit<CombinationSummary, "levels" | "mode" | "costPeriod" | "predictions"> {
   const statuses = Object.fromEntries(
     statusesOf(subject).map((name) => [name, rows.filter(({ status }) => status === name).length]),
   ) as CombinationSummary["statuses"];
   const estimates: CombinationSummary["estimates"] = {};
+  const distributions: CombinationSummary["distributions"] = {};
   const runsUnreached: Record<string, number> = {};
   const measured = rows.filter(isInMeans);
   for (const name of measureNames(subject)) {
     const unreached = measured.filter((row) => isUnreached(row, name, subject)).length;
     if (unreached > 0) runsUnreached[name] = unreached;
     const values = measured.flatMap((row) => row.values[name] ?? []);
+    if (values.length === 0) continue;
+    const { percentiles, sorted } = rankRuns(measured, name);
+    distributions[name] = { ...percentiles, cumulative: cumulativeSteps(sorted, steps) };
     // A mean of only the other runs would improve as more deliveries go missing.
-    if (values.length === 0 || unreached > 0) continue;
+    if (unreached > 0) continue;
     const { kind } = measureOf(name, subject);
     const valueMax = kind === "reliability" ? 1 : Infinity;
     const valueMin = kind === "observed" ? -Infinity : 0;
@@ -205,10 +215,10 @@ function summarizeRows(
       kind === "reliability"
         ? name === "reached_all"
         : measured.every((row) => row.values[name] === undefined || row.booleans?.includes(name));
-    const runsCutOff = measured.filter(({ valuesCutOff }) => valuesCutOff?.includes(name)).length;
+    const { runsCutOff } = percentiles;
     estimates[name] = {
       ...(isProbability ? estimateProbability(values) : estimateMean(values, valueMax, valueMin)),
-      ...(runsCutOff > 0 && { runsCutOff }),
+      ...(runsCutOff && { runsCutOff }),
       sample: drawn.map((row) => row.values[name] ?? null),
     };
   }
@@ -221,6 +231,7 @@ function summarizeRows(
     survivors: survivors.length > 0 ? estimateMean(survivors).mean : undefined,
     ...(subject.isStream && { runsUnreached }),
     estimates,
+    distributions,
   };
 }
 

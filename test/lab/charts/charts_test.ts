@@ -9,7 +9,7 @@ it.each(Object.entries(SUMMARIES))(
   "draws each combination of the %s experiment, or counts it as 0/20",
   (_, summary) => {
     const { document } = parseHTML("<html></html>");
-    for (const chart of ["measurement", "coverage", "cost"] as const) {
+    for (const chart of ["measurement", "distribution", "coverage", "cost"] as const) {
       for (const isLog of [false, true]) {
         const svg = chartSvg(summary, chart, document, { isLogX: isLog, isLogY: isLog });
         // Of the shapes, only those that stand for a combination have a tooltip.

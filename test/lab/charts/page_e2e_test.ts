@@ -147,7 +147,7 @@ it("applies the controls to the charts and to the saved file", async () => {
   }
 });
 
-it.each(["measurement", "coverage", "cost"] as const)(
+it.each(["measurement", "distribution", "coverage", "cost"] as const)(
   "saves the %s chart as valid SVG that equals the one from Node, despite hostile levels",
   async (chart) => {
     const page = await open(SUMMARIES.categorical);

@@ -21,6 +21,17 @@ function estimate(runs: number, mean: number, margin: number | null): MeanEstima
 function result(rounds: number, converged = 20, margin: number | null = rounds / 10): Result {
   const scaled = (factor: number) =>
     estimate(converged, factor * rounds, margin && factor * margin);
+  const ranked = (factor: number) => ({
+    median: converged < 10 ? null : factor * rounds,
+    p95: converged < 19 ? null : factor * rounds,
+    p99: null,
+    runs: 20,
+    runsWithoutValue: 20 - converged,
+    cumulative: [
+      [0.8 * factor * rounds, 1],
+      [factor * rounds, converged],
+    ] as const,
+  });
   return {
     mode: "simulated",
     runs: 20,
@@ -35,6 +46,7 @@ function result(rounds: number, converged = 20, margin: number | null = rounds /
             messages_per_robot: scaled(2),
             bytes_per_robot: scaled(90),
           },
+    distributions: converged === 0 ? {} : { rounds: ranked(1), time_ms: ranked(100) },
     costPeriod: "to-converge",
     predictions: {},
     coverageSampleMs: [[], [20 * rounds, 30 * rounds]],

@@ -1,0 +1,121 @@
+/** Tests the percentiles and cumulative charts of an experiment against its CSV file. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+
+import { summaryLines } from "../../../cli/experiment/report.ts";
+import { chartFigure } from "../../../lab/charts/charts.ts";
+import { percentilesOf, runExperiment } from "../../../lab/mod.ts";
+import { tempDirectory } from "../../support/hearsay.ts";
+import { type CsvRecord, experiment } from "./support.ts";
+
+/** A run times out without `spread` if its draw is above `limit`. */
+const SKEWED = `export default {
+  parameters: { rounds: 1, limit: 1 },
+  start(robot) {
+    const draw = robot.random();
+    return { report: () => draw };
+  },
+  observe: (_, { limit }) => (reports) => {
+    const draw = reports.get(1);
+    const done = draw < limit;
+    return { wait_ms: draw < 0.8 ? 137 : 911, spread: done ? 1 / (1 - draw) : undefined, done };
+  },
+};`;
+
+function directoryWith(protocol: string): string {
+  const cwd = tempDirectory();
+  writeFileSync(join(cwd, "mine.mjs"), protocol);
+  return cwd;
+}
+
+/** Returns the smallest value that covers the percentage of the rows, or null if none does. */
+function recount(rows: readonly CsvRecord[], name: string, percent: number): number | null {
+  const values = rows.map((row) => parseFloat(row[name]!)).filter(Number.isFinite);
+  const covering = values.filter(
+    (limit) => 100 * values.filter((value) => value <= limit).length >= percent * rows.length,
+  );
+  return covering.length > 0 ? Math.min(...covering) : null;
+}
+
+test("every display has the percentiles of all runs, also after resuming with other workers", async () => {
+  const cwd = directoryWith(SKEWED);
+  const options = "--protocol mine.mjs --robots 2 --measure wait_ms";
+  await experiment(`${options} --seeds 100..150 --jobs 2`, cwd);
+  const { summary, rows } = await experiment(`${options} --seeds 333 --jobs 1`, cwd);
+  const { distributions } = summary.combinations[0]!;
+  expect(distributions["wait_ms"]).toMatchObject({ median: 137, p95: 911, p99: 911, runs: 333 });
+  const { cumulative, ...spread } = distributions["spread"]!;
+  const [median, p95, p99] = [50, 95, 99].map((percent) => recount(rows, "spread", percent));
+  expect(spread).toEqual({ median, p95, p99, runs: 333, runsWithoutValue: 0 });
+  expect(summaryLines(summary, {}).join("\n")).toMatch(
+    /wait_ms: median +p95 +p99.*\n.* 137 +911 +911/,
+  );
+  expect(readFileSync(join(cwd, "out.html"), "utf8")).toContain("137 / 911 / 911");
+
+  for (const [limit, count] of cumulative)
+    expect(rows.filter((row) => Number(row["spread"]) <= limit)).toHaveLength(count);
+  expect(cumulative.length).toBeLessThan(110);
+  expect(cumulative.slice(-3).map(([, count]) => count)).toEqual([331, 332, 333]);
+  const share = rows.filter((row) => row["wait_ms"] === "137").length / 333;
+  expect(chartFigure(summary, "distribution", {}).panels[0]!.marks[0]!.points).toEqual([
+    [137, 0],
+    [137, share],
+    [911, share],
+    [911, 1],
+  ]);
+
+  const protocol = `${join(cwd, "mine.mjs")}:limit=`;
+  const runs = await runExperiment({
+    protocol: [`${protocol}1`, `${protocol}0`],
+    robots: 2,
+    seeds: 333,
+    jobs: 1,
+  });
+  expect(percentilesOf(runs).map(({ values }) => values["spread"])).toEqual([spread, undefined]);
+});
+
+test.for([
+  [1, 0],
+  [2, 1],
+  [19, 1],
+  [20, 2],
+  [99, 2],
+  [100, 3],
+])("%i runs support %i percentiles", async ([seeds, count]) => {
+  const options = `--protocol mine.mjs --robots 2 --jobs 1 --seeds ${seeds}`;
+  const { summary, rows } = await experiment(options, directoryWith(SKEWED));
+  const { median, p95, p99 } = summary.combinations[0]!.distributions["spread"]!;
+  expect([median, p95, p99]).toEqual(
+    [50, 95, 99].map((percent, i) => (i < count! ? recount(rows, "spread", percent) : null)),
+  );
+});
+
+test("runs that timed out rank last without a value, and mark the percentiles with one", async () => {
+  const { summary, rows } = await experiment(
+    "--protocol mine.mjs:limit=0.8 --robots 2 --jobs 1 --seeds 100 --measure spread",
+    directoryWith(SKEWED),
+  );
+  const late = rows.filter(({ status }) => status === "timed-out").length;
+  expect(summary.combinations[0]!.distributions).toMatchObject({
+    spread: { median: recount(rows, "spread", 50), p95: null, p99: null, runsWithoutValue: late },
+    time_ms: { p99: 100, runsCutOff: late },
+  });
+  const { panels, notes } = chartFigure(summary, "distribution", {});
+  expect(panels[0]!.marks[0]!.points.at(-1)![1]).toBe((100 - late) / 100);
+  expect(notes.join()).toContain("ends below 100%");
+  expect(summaryLines(summary, {}).join(" ")).toMatch(/\d +- +- .*without a value rank last/);
+  expect(summaryLines({ ...summary, measure: "time_ms" }, {}).join()).toMatch(/≥ 100 +≥ 100/);
+});
+
+test("a latency that some runs never reach has a median, but no mean", async () => {
+  const { summary, rows } = await experiment(
+    "--protocol flood --robots 2 --publish-every 1s --words 1 --loss 0.2 --seeds 40 --jobs 1",
+  );
+  const { estimates, distributions } = summary.combinations[0]!;
+  expect(estimates.p99_latency_ms).toBeUndefined();
+  expect(distributions.p99_latency_ms).toMatchObject({
+    median: recount(rows, "p99_latency_ms", 50)!,
+    p95: null,
+  });
+});
