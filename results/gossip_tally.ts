@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { type AimedFaultCounts, countAimedFaults } from "../lib/gossip/aimed_faults.ts";
 import { describeReading } from "../lib/gossip/measurements.ts";
 import { formatObserved } from "../lib/gossip/observation.ts";
 import type { RunVerdict } from "../lib/gossip/result.ts";
@@ -50,6 +51,7 @@ export class GossipTally extends Tally implements JudgedTally {
   runsStillActive = 0;
   /** The longest time from the end of a fault phase to convergence. */
   recoveryMsMax: number | undefined;
+  aimedFaults: AimedFaultCounts = {};
   /** Number of runs that ended with each answer of the observer. */
   readonly answers = new Map<string, number>();
   readonly #options: GossipTallyOptions;
@@ -110,6 +112,8 @@ export class GossipTally extends Tally implements JudgedTally {
     const { ending, measurements, diedOut, observation, ...rest } = result;
     const { hasStopped: _, violations: __, deliveries: ___, ...counts } = rest;
     this.#counts = sumOf(this.#counts, { ...counts, endings: { [ending.kind]: 1 } });
+    if (observation?.faults)
+      this.aimedFaults = sumOf(this.aimedFaults, countAimedFaults(observation.faults));
     if (diedOut) this.runsDiedOut += 1;
     if (diedOut?.components) this.runsDisconnected += 1;
     if (simulated.violations.length > 0) return;

@@ -4,6 +4,7 @@
  * @module
  */
 import { formatThousands, percent, pluralize } from "../lib/format.ts";
+import { countAimedFaults, describeAimedFaults } from "../lib/gossip/aimed_faults.ts";
 import { describeDeliveries, describeStream } from "../lib/gossip/deliveries.ts";
 import {
   describeCosts,
@@ -82,6 +83,13 @@ export function summaryRows(run: RunFacts, verdict: RunVerdict, sweep?: GossipTa
         describeNamedMessages(totals),
         sentToCrashed && `${formatThousands(sentToCrashed)} were sent to crashed robots`,
       ],
+    ],
+    [
+      "ordered",
+      describeAimedFaults(
+        sweep?.aimedFaults ?? countAimedFaults(observation?.faults),
+        observation?.faults,
+      ),
     ],
     ["sizes", describeDeclaredSizes(totals)],
   ]);

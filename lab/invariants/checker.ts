@@ -83,6 +83,8 @@ export interface Checker {
    * violation.
    */
   generationEnded?(robot: RobotView, panicked: boolean, atMs: number): void;
+  /** Called after `generationEnded` if the observer has ordered the crash, and its duration. */
+  heldDown?(robot: number, untilMs: number): void;
   /** Called at the start of a robot's gossip tick, before the robot sends any messages. */
   ticking?(robot: RobotView, atMs: number): void;
   ticked?(robot: RobotView, atMs: number): void;

@@ -69,6 +69,10 @@ export class CheckerSet implements Required<Omit<Checker, "name">> {
     for (const checker of this.#checkers) checker.generationEnded?.(robot, panicked, atMs);
   }
 
+  heldDown(robot: number, untilMs: number): void {
+    for (const checker of this.#checkers) checker.heldDown?.(robot, untilMs);
+  }
+
   ticking(robot: RobotView, atMs: number): void {
     const all = this.#ticking;
     all[0]?.ticking(robot, atMs);

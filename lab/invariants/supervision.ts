@@ -23,7 +23,7 @@ export const RESTART_TIMEOUT_MS = 10_000;
 
 export class Supervision extends Findings implements Checker {
   readonly #alive: Uint8Array;
-  /** Time of each robot's last crash. */
+  /** Time of each robot's last crash or, if the observer has ordered it, of the end of that fault. */
   readonly #downSinceMs: Float64Array;
   readonly #counts: Int32Array;
   #healedMs: number | undefined;
@@ -59,6 +59,10 @@ export class Supervision extends Findings implements Checker {
     this.#downSinceMs[index] = atMs;
   }
 
+  heldDown(robot: number, untilMs: number): void {
+    this.#downSinceMs[robot] = untilMs;
+  }
+
   received(robot: RobotView, message: SecretMessage): void {
     if (message.update !== undefined) this.#counts[robot.index] = robot.known.count;
   }
@@ -75,7 +79,9 @@ export class Supervision extends Findings implements Checker {
   }
 
   ended(_robots: readonly RobotView[], atMs: number): void {
-    const down = survivorsOf(this.#truth).filter((index) => !this.#alive[index]);
+    const down = survivorsOf(this.#truth).filter(
+      (index) => !this.#alive[index] && this.#downSinceMs[index]! <= atMs,
+    );
     if (down.length === 0) return;
     const names = down.map(
       (index) => `${robotName(index)} down for ${atMs - this.#restartableSinceMs(index)} ms`,

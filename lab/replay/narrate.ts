@@ -21,10 +21,15 @@ export function narrate(step: SimulationStep, plan: FaultPlan): string {
   return `${step.atMs.toFixed(3).padStart(TIME_COLUMNS)} ms  ${describeStep(step, plan)}`;
 }
 
+/** Formats a protocol's JSON text, which is cut if it is long. */
+export function formatJson(text: string): string {
+  return quote(JSON.parse(text), VALUE_CHARS_MAX);
+}
+
 function describeStep(step: SimulationStep, plan: FaultPlan): string {
   switch (step.kind) {
     case "generation-started":
-      return `${robotName(step.robot)} starts generation ${step.generation}${step.knows === undefined ? "" : ` and knows ${formatKnown(step.knows)}`}`;
+      return `${robotName(step.robot)} starts generation ${step.generation}${step.knows === undefined ? "" : ` and knows ${formatKnown(step.knows)}`}${step.state === undefined ? "" : `; it has persisted ${formatJson(step.state)}`}`;
     case "generation-ended":
       return `${robotName(step.robot)} crashes: ${step.rule === undefined ? step.reason : formatRule(step.rule, plan)}`;
     case "crash-stopped":
@@ -33,10 +38,16 @@ function describeStep(step: SimulationStep, plan: FaultPlan): string {
       return `${robotName(step.robot)} ticks`;
     case "tick-lost":
       return `${robotName(step.robot)} misses a tick`;
+    case "timer-fired":
+      return `${robotName(step.robot)} runs a timer of ${Number(step.delayMs.toFixed(3))} ms`;
+    case "persisted":
+      return `${robotName(step.robot)} ${step.state === undefined ? "loses what it has persisted" : `persists ${formatJson(step.state)}`}`;
+    case "reported":
+      return `${robotName(step.robot)} reports ${formatJson(step.report)}`;
     case "sent":
       return `${robotName(step.robot)} sends ${robotName(step.peer)} ${formatMessage(step)}${step.isSizeDeclared ? `, declared as ${pluralize(step.bytes!, "byte")}` : ""}`;
     case "lost":
-      return `${formatRoute(step)} is dropped: ${formatRule(step.rule, plan)}`;
+      return `${formatRoute(step)} is dropped: ${step.rule === undefined ? "the observer's partition" : formatRule(step.rule, plan)}`;
     case "rejected":
       return `${formatRoute(step)} is rejected: ${formatRule(step.rule, plan)}`;
     case "overflowed":
@@ -96,7 +107,7 @@ function formatMessage(step: MessageStep): string {
   if (wantsUpdate) parts.push("request");
   if (offersUpdate) parts.push("offer");
   if (update !== undefined) parts.push(`words ${formatIndexes(update)}`);
-  if (data !== undefined) parts.push(`data ${quote(JSON.parse(data), VALUE_CHARS_MAX)}`);
+  if (data !== undefined) parts.push(`data ${formatJson(data)}`);
   return `${parts.join(", ") || "nothing"} (${messageId})`;
 }
 

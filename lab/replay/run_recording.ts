@@ -172,8 +172,8 @@ export class RunRecording {
     });
   }
 
-  #isPartition(rule: number): boolean {
-    return isPartitionRule(this.#scenario.plan.rules[rule]!);
+  #isPartition(rule: number | undefined): boolean {
+    return rule === undefined || isPartitionRule(this.#scenario.plan.rules[rule]!);
   }
 
   #duplicates(rule: number): boolean {

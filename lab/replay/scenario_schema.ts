@@ -146,6 +146,8 @@ export const robotScenario = z
       convergenceRoundsMax: integer(0, Number.MAX_SAFE_INTEGER),
       heal: z.boolean("true or false").exactOptional(),
       skippedTicks: z.array(skippedTick, "an array").readonly().exactOptional(),
+      skippedFaults: z.array(integer(0, COUNT_MAX), "an array").readonly().exactOptional(),
+      keepsDurableState: z.literal(true).exactOptional(),
     },
     "an object",
   )

@@ -34,6 +34,9 @@ import type { AntiEntropyParameters } from "../../robots/protocols/anti_entropy.
  */
 const EXTRA_SEEDS = 20;
 
+/** Seeds with which a failure of an observed run is tried in fewer rounds. */
+const EARLIER_SEEDS = 200;
+
 /** Maximum number of passes over the shrinking steps. */
 const PASSES_MAX = 20;
 
@@ -62,9 +65,15 @@ export const ROBOT_SHRINKER: Shrinker<RobotScenario> = {
   accepts: (candidate, original) =>
     canApplyCrashes(candidate.scenario.plan, candidate.scenario) &&
     (original.violation.checker === OBSERVER
-      ? wordingOf(candidate) === wordingOf(original)
+      ? wordingOf(candidate) === wordingOf(original) && !lacksLastFault(candidate)
       : endedEarly(candidate) || !endedEarly(original)),
 };
+
+/** An observer may be complaining that its latest order has had no effect, which would be no bug. */
+function lacksLastFault({ scenario, outcome }: FailingScenario<RobotScenario>): boolean {
+  const last = outcome.result?.observation?.faults?.findLast((each) => "happenedAtMs" in each);
+  return last !== undefined && scenario.skippedFaults?.includes(last.index) === true;
+}
 
 /** Returns a violation's text without numbers and robots, to tell those of one observer apart. */
 function wordingOf({ violation }: FailingScenario<RobotScenario>): string {
@@ -144,9 +153,34 @@ class RobotTrials {
     yield* this.#lowerRounds(2);
     yield* this.#untilStable(() => [this.#dropRules(EXTRA_SEEDS), this.#shrinkWorld(EXTRA_SEEDS)]);
     yield* this.#simplifySettings();
+    yield* this.#failEarlier();
     if (this.#best.heal !== false) yield* this.#simplifyRules();
+    yield* this.#dropAimedFaults();
     yield* this.#lowerRounds(1);
     yield* this.#shortenStream();
+  }
+
+  /** Looks for seeds that fail in fewer rounds, because their traces are shorter. */
+  *#failEarlier(): Trials<RobotScenario> {
+    const { protocol, gossipMs, stream } = this.#best;
+    for (let i = 1; i <= EARLIER_SEEDS && !stream; i++) {
+      const rounds = Math.ceil(this.#failing().violation.atMs / gossipMs) - 1;
+      if (rounds < 1) return;
+      const seed = `${this.#seed}~${EXTRA_SEEDS + i}`;
+      yield { ...this.#best, seed, protocol: withParameters(protocol, { rounds }) };
+    }
+  }
+
+  /** Removes faults that the observer has ordered. Only their indexes identify them, so this comes last. */
+  *#dropAimedFaults(): Trials<RobotScenario> {
+    const orders = this.#failing().outcome.result?.observation?.faults ?? [];
+    const happened = orders.filter(({ happenedAtMs }) => typeof happenedAtMs === "number");
+    const { skippedFaults: earlier = [] } = this.#best;
+    const indexes = happened.map(({ index }) => index);
+    yield* minimize(indexes, (kept) => {
+      const removed = new Set(indexes).difference(new Set(kept));
+      return [{ ...this.#best, skippedFaults: [...earlier, ...removed] }];
+    });
   }
 
   /** Shortens an observed run to a multiple of the time until its violation. */

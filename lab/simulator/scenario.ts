@@ -87,6 +87,15 @@ export interface RobotScenario extends Scenario, PlainSettings<"simulated"> {
    * @default []
    */
   readonly skippedTicks?: readonly SkippedTick[];
+  /** The indexes of the observer's faults that the shrinker has removed. @default [] */
+  readonly skippedFaults?: readonly number[];
+  /**
+   * Whether `crash-amnesia` erases only a robot's share. A swarm sets this when it draws such a rule,
+   * because a protocol may rely on what it has persisted.
+   *
+   * @default false
+   */
+  readonly keepsDurableState?: true;
 }
 
 /**

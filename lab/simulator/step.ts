@@ -12,6 +12,8 @@ export type SimulationStep = { readonly atMs: number } & (
       readonly kind: "generation-started";
       readonly robot: number;
       readonly generation: number;
+      /** Its durable state, as JSON text. */
+      readonly state?: string;
     } & KnownWords)
   /** A robot crashed. `rule` is the index of the responsible fault rule, if any. */
   | {
@@ -24,14 +26,19 @@ export type SimulationStep = { readonly atMs: number } & (
   | { readonly kind: "crash-stopped"; readonly robot: number; readonly rule: number }
   | { readonly kind: "ticked"; readonly robot: number }
   | { readonly kind: "tick-lost"; readonly robot: number }
+  | { readonly kind: "timer-fired"; readonly robot: number; readonly delayMs: number }
+  /** `state` is JSON text. It is absent if a fault has erased the state. */
+  | { readonly kind: "persisted"; readonly robot: number; readonly state?: string }
+  /** The robot's report, as JSON text, differs from its last one. See `recordsReports`. */
+  | { readonly kind: "reported"; readonly robot: number; readonly report: string }
   /** `bytes` is the declared or else the encoded size. Present only when simulating the `secret` system. */
   | ({
       readonly kind: "sent";
       readonly bytes?: number;
       readonly isSizeDeclared?: true;
     } & MessageStep)
-  /** A message was dropped by the fault rule at index `rule`. */
-  | ({ readonly kind: "lost"; readonly rule: number } & MessageStep)
+  /** A message was dropped by the fault rule at index `rule`, or else by the observer's partition. */
+  | ({ readonly kind: "lost"; readonly rule?: number } & MessageStep)
   /** A message was rejected by a fault rule that simulates a full inbox. */
   | ({ readonly kind: "rejected"; readonly rule: number } & MessageStep)
   /** A message from `robot` was dropped because the inbox of `peer` was full. */

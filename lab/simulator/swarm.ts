@@ -131,7 +131,15 @@ export function swarmScenario(
   if (crashStop >= 0 && !canApplyCrashes(plan, { ...base, seed }))
     plan.rules.splice(base.plan.rules.length + crashStop, 1);
   const scenario = prolonged({ ...base, ...settings, protocol, seed, plan }, lateRounds);
-  return { ...scenario, convergenceRoundsMax: roundsAllowed(scenario) };
+  const keepsDurableState =
+    protocol.sha256 !== undefined &&
+    kinds.includes("crash-amnesia") &&
+    !base.plan.rules.some(({ kind }) => kind === "crash-amnesia");
+  return {
+    ...scenario,
+    ...(keepsDurableState && { keepsDurableState }),
+    convergenceRoundsMax: roundsAllowed(scenario),
+  };
 }
 
 /** Says when the faults of a swarm end, as a whole line: `faults end after ..., depending on the seed`. */

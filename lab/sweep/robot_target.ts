@@ -51,7 +51,15 @@ export function robotTarget(
 }
 
 export function describeSize(scenario: RobotScenario, { isTitle = false } = {}): string {
-  const { robots, words, fileBytes, protocol, plan, skippedTicks = [] } = scenario;
+  const {
+    robots,
+    words,
+    fileBytes,
+    protocol,
+    plan,
+    skippedTicks = [],
+    skippedFaults = [],
+  } = scenario;
   const secret = fileBytes
     ? `${pluralize(words, "chunk")} of a file of ${pluralize(fileBytes, "byte")}`
     : pluralize(words, "word");
@@ -62,6 +70,8 @@ export function describeSize(scenario: RobotScenario, { isTitle = false } = {}):
     isTitle && plan.rules.length === 0 ? "no faults" : pluralize(plan.rules.length, "fault rule"),
   ];
   if (skippedTicks.length > 0) parts.push(`${pluralize(skippedTicks.length, "tick")} skipped`);
+  if (skippedFaults.length > 0)
+    parts.push(`${pluralize(skippedFaults.length, "ordered fault")} skipped`);
   return parts.join(", ");
 }
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { DELAY_MS_MAX } from "../faults/rule_fields.ts";
-import { formatThousands, quote, quoteNumber } from "../format.ts";
+import { formatDuration, formatList, formatThousands, quote, quoteNumber } from "../format.ts";
 import { isObject } from "../json.ts";
 
 /** A fault that an observer orders. It acts like the rule of the same kind in a fault plan. */
@@ -28,13 +28,56 @@ export type AimedFaultRecord = AimedFault & {
   readonly happenedAtMs?: number | null;
 };
 
-const KINDS = ["crash", "crash-amnesia", "pause", "partition"];
+const KINDS = ["crash", "crash-amnesia", "pause", "partition"] as const;
 
 /** The result of a run lists every order, and takes about 10 MB for this many. */
 const ORDERS_MAX = 100_000;
 
 /** The partitions of a run may list this many robots in all, for the same reason. */
 const LISTED_ROBOTS_MAX = 2_000_000;
+
+/** Describes a fault without its start: `crash of r3 for 500 ms`. */
+export function describeAimedFault(fault: FaultOrder): string {
+  const target =
+    fault.kind === "partition"
+      ? fault.groups.map((group) => `{${formatList(group.map((robot) => `r${robot}`))}}`).join(", ")
+      : `r${fault.robot}`;
+  return `${fault.kind} of ${target} for ${formatDuration(fault.forMs)}`;
+}
+
+/** Numbers of ordered faults by their outcome: their kind if they happened, or else why they did not. */
+export type AimedFaultCounts = Partial<
+  Record<FaultOrder["kind"] | "skipped" | "unreached", number>
+>;
+
+export function countAimedFaults(records: readonly AimedFaultRecord[] = []): AimedFaultCounts {
+  const counts: AimedFaultCounts = {};
+  for (const { kind, happenedAtMs } of records) {
+    const key = happenedAtMs === undefined ? "unreached" : happenedAtMs === null ? "skipped" : kind;
+    counts[key] = (counts[key] ?? 0) + 1;
+  }
+  return counts;
+}
+
+/** Returns the phrases of a summary, given the counts of all runs, and the records if there is one run. */
+export function describeAimedFaults(
+  counts: AimedFaultCounts,
+  records: readonly AimedFaultRecord[] = [],
+): string[] {
+  const { skipped, unreached } = counts;
+  const happened = KINDS.flatMap((kind) =>
+    counts[kind] ? `${formatThousands(counts[kind])} × ${kind}` : [],
+  );
+  const lateMs = records.reduce(
+    (max, { atMs, happenedAtMs }) => Math.max(max, (happenedAtMs ?? atMs) - atMs),
+    0,
+  );
+  return [
+    happened.join(", ") + (lateMs >= 1 ? `, up to ${formatDuration(lateMs)} late` : ""),
+    skipped ? `${formatThousands(skipped)} skipped` : "",
+    unreached ? `${formatThousands(unreached)} not due before the end` : "",
+  ].filter(Boolean);
+}
 
 /** The orders of one run. */
 export class FaultOrders {
@@ -91,7 +134,7 @@ export class FaultOrders {
   }
 
   #check(order: unknown, timeMs: number): AimedFault {
-    if (!isObject(order) || !KINDS.includes(order["kind"] as string))
+    if (!isObject(order) || !KINDS.some((kind) => kind === order["kind"]))
       throw new Error(
         `the kind of a fault must be one of ${KINDS.join(", ")}, got ${quote(isObject(order) ? order["kind"] : order)}`,
       );

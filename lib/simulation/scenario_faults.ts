@@ -63,6 +63,12 @@ export class ScenarioFaults {
     return this.#healed ? nowUs / 1000 : this.#clocks.read(robot, nowUs / 1000);
   }
 
+  /** Returns the true duration of a timer that a robot sets now, in microseconds. */
+  timerUs(robot: number, nowUs: number, delayMs: number): number {
+    const rate = this.#healed || this.#clocks.idle ? 1 : this.#clocks.rate(robot, nowUs / 1000);
+    return Math.round((1000 * delayMs) / rate);
+  }
+
   /** Returns a robot's current processing delay, in microseconds. */
   slowUs(robot: number, nowUs: number): number {
     if (this.#healed || this.lifecycle.idle) return 0;

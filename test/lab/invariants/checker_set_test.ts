@@ -17,6 +17,7 @@ const FILE = new Uint8Array();
 const HOOK_ARGS = {
   generationStarted: [ROBOT, 1],
   generationEnded: [ROBOT, true, 2],
+  heldDown: [1, 7],
   ticking: [ROBOT, 3],
   ticked: [ROBOT, 4],
   receiving: [ROBOT, MESSAGE, 5],
