@@ -256,12 +256,14 @@ export const CAVEATS = {
     find: ({ real, setup }, option) =>
       real?.result.overload && [
         real.result.overload,
-        // A paused or slow robot has the same symptoms, and no option would help.
-        !real.hasProcessFaults &&
+        // A paused or slow robot has the same symptoms, apart from late timers, and no option would help.
+        (real.hasLateTimers || !real.hasProcessFaults) &&
           real.damage.length === 0 &&
-          (setup!.stream
-            ? `the latencies include this, so raise ${option.latency} and ${option.publishEveryMs}, or use fewer robots`
-            : `for comparable rounds, raise ${option.gossipMs}`),
+          (real.hasLateTimers
+            ? "the results include this, so use longer timers, fewer robots or more machines"
+            : setup!.stream
+              ? `the latencies include this, so raise ${option.latency} and ${option.publishEveryMs}, or use fewer robots`
+              : `for comparable rounds, raise ${option.gossipMs}`),
       ],
   },
   churn: {

@@ -64,6 +64,8 @@ export interface RealFacts {
   readonly damage: readonly Damage[];
   /** Whether robots were killed, paused or slowed down on purpose. */
   readonly hasProcessFaults: boolean;
+  /** Whether the machine has delayed many of the protocol's timers. Faults do not count. */
+  readonly hasLateTimers?: boolean;
   /** Number of the lost messages whose recipient had crashed for good. */
   readonly sentToCrashed: number;
   /** What is wrong with the winner's claim or file, or with storing the results. */

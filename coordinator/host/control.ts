@@ -23,13 +23,14 @@ export type { ControlCommand };
 /** Sends a command to the process that runs the robot. @throws AttemptOverError */
 export async function sendControl(
   attempt: Attempt,
-  { command, robot, forMs = 0, forget = false, reason = "" }: ControlCommand,
+  { command, robot, forMs = 0, forget = false, reason = "", order, atMs = 0 }: ControlCommand,
 ): Promise<void> {
   const bound = ["MAXLEN", "~", STREAM_LENGTH_MAX] as const;
   const fields = ["command", command, "robot", robot];
   if (forMs > 0) fields.push("forMs", String(forMs));
   if (forget) fields.push("forget", "1");
   if (reason !== "") fields.push("reason", reason);
+  if (order !== undefined) fields.push("order", String(order), "atMs", String(atMs));
   await attempt.write("XADD", attempt.keys.control, ...bound, "*", ...fields);
 }
 
@@ -66,6 +67,7 @@ function parseCommand(fields: readonly string[]): ControlCommand | undefined {
   if (!isNodeId(robot)) return undefined;
   const forMs = Number(values.get("forMs"));
   const reason = values.get("reason");
+  const order = Number(values.get("order"));
   return {
     command,
     robot,
@@ -73,5 +75,6 @@ function parseCommand(fields: readonly string[]): ControlCommand | undefined {
     ...(forMs > 0 && { forMs: Math.min(forMs, DELAY_MS_MAX) }),
     ...(values.get("forget") === "1" && { forget: true }),
     ...(reason !== undefined && { reason }),
+    ...(order > 0 && { order, atMs: Number(values.get("atMs")) || 0 }),
   };
 }

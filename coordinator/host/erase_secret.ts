@@ -34,8 +34,8 @@ local ttl = redis.call('PTTL', KEYS[1])
 if ttl == -1 or ttl > tonumber(ARGV[1]) then redis.call('PEXPIRE', KEYS[1], ARGV[1]) end`;
 
 /**
- * Deletes the shares, the bodies of all messages, and a result that no coordinator will fetch. Does
- * nothing unless the attempt is over and its secret is hidden. Idempotent.
+ * Deletes the shares, the robots' durable state, the bodies of all messages, and a result that no
+ * coordinator will fetch. Does nothing unless the attempt is over and its secret is hidden. Idempotent.
  *
  * @param options With `keepsResult`, the result of a won run stays. By default, it is deleted unless
  *   a coordinator renews its lease in time.
@@ -49,6 +49,7 @@ export async function eraseSecret(store: RunStore, { keepsResult = false } = {})
   const ifCurrent = (command: string, key: string, ...args: string[]): Promise<unknown> =>
     redis.eval(IF_CURRENT_SCRIPT, 2, keys.run, key, id, command, ...args);
   await ifCurrent("UNLINK", keys.shares);
+  await ifCurrent("UNLINK", keys.persisted);
   // Until the outcome is reported, a replacement coordinator must be able to compare its secret.
   if (!needsCoordinator(run)) await ifCurrent("HDEL", keys.run, "secretDigest");
   const slots = [
@@ -97,7 +98,7 @@ export async function expireSecret(store: RunStore): Promise<void> {
     keys.delivery(slot, placement),
   ]);
   const ttlMs = Math.min(Math.max(Math.ceil(run.config.timeoutMs), RESULT_TTL_MS), KEY_TTL_MS);
-  await execEach(redis, [keys.shares, ...messages], (steps, key) =>
+  await execEach(redis, [keys.shares, keys.persisted, ...messages], (steps, key) =>
     steps.eval(SHORTEN_TTL_SCRIPT, 1, key, ttlMs),
   );
 }

@@ -139,6 +139,10 @@ export class RobotChild {
     return this.#hasJoined;
   }
 
+  get isPaused(): boolean {
+    return this.#pause !== undefined;
+  }
+
   /**
    * Relays a gossip tick. Skips it if the robot is paused or the previous tick is still pending, so
    * that ticks do not pile up.

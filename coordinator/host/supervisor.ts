@@ -18,11 +18,13 @@ import {
   EXIT_PANIC,
   EXIT_STOPPED,
   EXIT_SUPERSEDED,
+  orderOutcome,
 } from "../../robots/process/host_protocol.ts";
 import { CompletionBarrier } from "../../robots/redis/completion_barrier.ts";
-import { explainError, ignoreOutage } from "../../redis/errors.ts";
+import { explainError, ignoreOutage, outlastOutage } from "../../redis/errors.ts";
 import { AttemptOverError } from "../../robots/redis/attempt.ts";
 import { appendEvents } from "../../robots/redis/event_stream.ts";
+import { PersistedStates } from "../../robots/redis/persisted_states.ts";
 import { groupOf } from "../../robots/redis/robot_groups.ts";
 import type { RosterEntry, RunConfig } from "../../robots/redis/run_config.ts";
 import type { RunStore } from "../../robots/redis/run_store.ts";
@@ -73,6 +75,9 @@ interface SupervisingHost {
   readonly onError: (error: unknown) => void;
 }
 
+/** An order arrives shortly before it is due. This keeps any other time from overflowing a timer. */
+const ORDER_WAIT_MS_MAX = 1000;
+
 type ProcessIdentity = Pick<RobotChild, "robot" | "generation" | "pid">;
 
 export class RobotSupervisor {
@@ -90,6 +95,8 @@ export class RobotSupervisor {
   readonly #startReasons = new Map<RobotId, string>();
   /** The latest process that this host started for each robot, even if it has exited. */
   readonly #lastChildren = new Map<RobotId, RobotChild>();
+  /** The latest erasure of each robot's durable state, for which its restart waits. */
+  readonly #erasures = new Map<RobotId, Promise<void>>();
   /** Roster entries that Redis has not confirmed. {@linkcode refresh} sends them again. */
   readonly #unconfirmed = new Map<RobotId, RosterEntry>();
 
@@ -151,6 +158,7 @@ export class RobotSupervisor {
 
   /** Executes a command. Returns `false` if the robot is not running on this host. */
   execute(control: ControlCommand): boolean {
+    if (control.order !== undefined) return this.#executeOrder(control);
     const { command, robot, forMs = 0, reason } = control;
     const record = this.robots.recordOf(groupOf(this.#host.config, robot));
     const child = record.child;
@@ -164,12 +172,7 @@ export class RobotSupervisor {
       return true;
     }
     if (isMember) child.forward(control);
-    else if (command === "pause") child.pause(forMs);
-    else if (command === "resume") child.resume();
-    else {
-      record.downMs = forMs;
-      child.kill();
-    }
+    else this.#signal(record, child, control);
     // The process of a group reports the rules that hit its members. A user's command has no rule.
     const event = { kind: "faulted", robot, generation: child.generation } as const;
     if (reason !== undefined && !isMember) void this.report({ ...event, reason });
@@ -178,6 +181,52 @@ export class RobotSupervisor {
       void this.report({ ...event, cause: "command", reason: `${command} ${robot}`, durationMs });
     }
     return true;
+  }
+
+  /** Executes an observer's order when it is due, and reports when it has hit, or that it has missed. */
+  #executeOrder(control: ControlCommand): boolean {
+    const { command, robot, atMs = 0 } = control;
+    const record = this.robots.recordOf(groupOf(this.#host.config, robot));
+    const isGone = this.hasCrashedForGood(robot);
+    if (this.robots.isOver || (record.state === "absent" && !isGone)) return false;
+    const waitMs = Math.min(Math.ceil(atMs - this.#store.sinceStartMs), ORDER_WAIT_MS_MAX);
+    if (waitMs > 0) {
+      setTimeout(() => this.#executeOrder(control), waitMs).unref();
+      return true;
+    }
+    const { child } = record;
+    const isMember = robot !== record.robot;
+    const cannotPause = command === "pause" && !isMember && !canPauseProcesses();
+    if (cannotPause) this.warn("pause-unsupported", cannotPauseMessage(this.#options.name));
+    const isStopped = child?.isPaused && (isMember || command === "pause");
+    const hits =
+      child?.hasJoined === true && !(child.isKilled || isGone || isStopped || cannotPause);
+    if (hits && isMember) child.forward(control);
+    else {
+      if (hits) this.#signal(record, child, control);
+      const outcome = { ...orderOutcome(control, hits), atMs: monotonicNowMs() };
+      const event = {
+        kind: "faulted",
+        robot,
+        generation: child?.generation ?? 0,
+        ...outcome,
+      } as const;
+      // The observer waits for this event, so an outage must not lose it.
+      outlastOutage(() => this.#append(event)).catch(this.#host.onError);
+    }
+    return true;
+  }
+
+  #signal(record: HostedRobot<RobotChild>, child: RobotChild, control: ControlCommand): void {
+    const { command, robot, forMs = 0, forget, order } = control;
+    if (command === "pause") return child.pause(forMs);
+    if (command === "resume") return child.resume();
+    record.downMs = forMs;
+    record.isAimedAt = order !== undefined;
+    child.kill();
+    if (!forget) return;
+    const states = new PersistedStates(this.#store, robot, child.generation);
+    this.#erasures.set(robot, states.erase().catch(this.#host.onError));
   }
 
   /** Renews the leases, gives up those that another host has taken, and updates the roster. */
@@ -415,6 +464,7 @@ export class RobotSupervisor {
 
   /** Releases a robot's lease and enqueues a job, so that any host with room can start it. */
   async #requeue(robot: RobotId): Promise<void> {
+    await this.#erasures.get(robot);
     await this.#leases.release(robot, this.#host.id);
     await this.#host.enqueue([{ robot, reason: this.#startReasons.get(robot)! }]);
   }
@@ -436,15 +486,21 @@ export class RobotSupervisor {
 
   /** Returns whether Redis has stored the event. Never rejects. */
   async report(fields: HearsayEvent): Promise<boolean> {
-    const { redis, keys, id, clock } = this.#store;
-    const event = { ...fields, host: this.#options.name, count: 1, atMs: monotonicNowMs() };
     try {
-      await appendEvents(redis, keys, [event], { id, clock });
+      await this.#append({ ...fields, atMs: monotonicNowMs() });
       return true;
     } catch (error) {
       this.#host.onError(error);
       return false;
     }
+  }
+
+  async #append(fields: HearsayEvent): Promise<void> {
+    const { redis, keys, id, clock } = this.#store;
+    await appendEvents(redis, keys, [{ ...fields, host: this.#options.name, count: 1 }], {
+      id,
+      clock,
+    });
   }
 }
 

@@ -1,12 +1,13 @@
 /**
- * Injects faults from outside the robot processes: random kills (`--kill-every`) and the faults
- * scheduled by the fault plan.
+ * Injects faults from outside the robot processes: random kills (`--kill-every`), the faults
+ * scheduled by the fault plan, and those that an observer orders.
  *
  * @module
  */
 import { describeRandomKills } from "../../lib/faults/describe.ts";
 import { seededRandom } from "../../lib/random.ts";
 import type { HearsayEvent } from "../../lib/events.ts";
+import { AimedNemesis } from "./aimed_faults.ts";
 import { FaultNemesis, type FaultNemesisOptions } from "./planned_faults.ts";
 import type { Host } from "../host/host.ts";
 import { DisruptionBudget, startRandomKills } from "./random_kills.ts";
@@ -22,6 +23,7 @@ export interface NemesesOptions extends Omit<FaultNemesisOptions, "executeLocall
 }
 
 export class Nemeses {
+  readonly aimed: AimedNemesis;
   readonly #options: NemesesOptions;
   readonly #faults: FaultNemesis;
   readonly #budget: DisruptionBudget;
@@ -32,10 +34,9 @@ export class Nemeses {
   constructor(options: NemesesOptions) {
     this.#options = options;
     this.#budget = new DisruptionBudget(options.slots);
-    this.#faults = new FaultNemesis({
-      ...options,
-      executeLocally: (command) => this.#executeLocally(command),
-    });
+    const shared = { ...options, executeLocally: this.#executeLocally.bind(this) };
+    this.#faults = new FaultNemesis(shared);
+    this.aimed = new AimedNemesis(shared, this.#faults);
   }
 
   /** Number of times an injected fault deleted the winner key from Redis. */
@@ -82,11 +83,13 @@ export class Nemeses {
     if (this.#isWritten) this.#stopKilling?.();
     this.#budget.onEvent(event);
     this.#faults.onEvent(event);
+    this.aimed.onEvent(event);
   }
 
   /** Stops injecting faults and waits for any injection in progress. Idempotent. */
   async stop(): Promise<void> {
     this.#stopKilling?.();
+    this.aimed.stop();
     await this.#faults.stop();
   }
 

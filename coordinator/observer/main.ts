@@ -17,8 +17,7 @@ import {
 } from "../../robots/protocols/observer.ts";
 import { ProtocolError } from "../../robots/protocols/runner.ts";
 import { RunCrashes } from "../../robots/redis/run_crashes.ts";
-import type { ObserverReply, ObserverSettings } from "./observer_child.ts";
-import type { AssembledRound } from "./round_assembler.ts";
+import type { ObserverInput, ObserverReply, ObserverSettings } from "./observer_child.ts";
 
 /**
  * The coordinator counts CPU time, and ends a hanging observer sooner than this unless the machine is
@@ -39,7 +38,9 @@ function serve({ config, source, plan }: ObserverSettings): void {
     ({ kind }) => familyOf(kind) === "message" || kind === "pause" || kind === "slow",
   );
   const delayMs = latencyRangeOf(config.network?.latency).maxMs + planDuration({ rules }).stallMs;
-  const inTransitSinceMs = (timeMs: number): number => Math.max(0, timeMs - delayMs - TRANSIT_MS);
+  let aimedPauseMs = 0;
+  const inTransitSinceMs = (timeMs: number): number =>
+    Math.max(0, timeMs - delayMs - aimedPauseMs - TRANSIT_MS);
   const runner = new ObserverRunner({
     run: config,
     module,
@@ -49,7 +50,8 @@ function serve({ config, source, plan }: ObserverSettings): void {
   });
   const timeoutMs = Math.ceil(Math.max(CALL_MS_MAX, robots * CALL_MS_PER_ROBOT));
 
-  process.on("message", ({ round, pieces }: AssembledRound) => {
+  process.on("message", ({ round, pieces, outcomes }: ObserverInput) => {
+    for (const [index, atMs] of outcomes) runner.recordFault(index, atMs ?? undefined);
     const reports = new Map<number, unknown>();
     let missingReports = 0;
     for (const { json, isStandIn } of pieces) {
@@ -62,9 +64,14 @@ function serve({ config, source, plan }: ObserverSettings): void {
     }
     try {
       const row = callWithTimeout(() => runner.observe(reports, missingReports), timeoutMs);
-      const { values: _, curve: __, ...summary } = runner.observation;
+      const { values: _, curve: __, faults: records, ...summary } = runner.observation;
+      const { orders } = runner;
+      const faults = records && [...outcomes.map(([index]) => records[index]!), ...orders];
+      for (const { kind, forMs } of orders)
+        if (kind === "pause") aimedPauseMs = Math.max(aimedPauseMs, forMs);
       reply({
-        update: { row, ...summary, violation: runner.violation },
+        update: { row, ...summary, faults, violation: runner.violation },
+        orders,
         end: endOf(runner),
       });
     } catch (error) {

@@ -5,6 +5,7 @@
  * @module
  */
 import type { HearsayEvent } from "../../lib/events.ts";
+import type { AimedFault } from "../../lib/gossip/aimed_faults.ts";
 import { observedEvent } from "../../lib/gossip/observed_event.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
@@ -16,7 +17,7 @@ import { groupNames } from "../../robots/redis/robot_groups.ts";
 import type { RunEnd } from "../../robots/redis/run_config.ts";
 import type { RunStartup, RunStore } from "../../robots/redis/run_store.ts";
 import type { RunTally } from "../progress/run_tally.ts";
-import { ObserverChild, type ObserverSettings } from "./observer_child.ts";
+import { type FaultOutcome, ObserverChild, type ObserverSettings } from "./observer_child.ts";
 import { RoundAssembler } from "./round_assembler.ts";
 
 const POLL_MS = 50;
@@ -31,6 +32,11 @@ export interface ObservationLoopOptions extends ObserverSettings {
     readonly tally: RunTally;
     readonly startedAtMs: number | undefined;
     readonly startup: RunStartup | undefined;
+  };
+  /** Injects the faults that the observer orders. */
+  readonly aimed: {
+    order(fault: AimedFault): void;
+    outcomesBy(timeMs: number): Promise<FaultOutcome[]>;
   };
   /** Receives what the observer prints. */
   readonly onOutput: (text: string) => void;
@@ -57,8 +63,9 @@ export class ObservationLoop {
     this.#run().catch(this.#onError);
   }
 
-  onEvent({ kind, robot, generation, atMs }: HearsayEvent): void {
-    if (kind !== "died") return;
+  onEvent({ kind, robot, generation, atMs, cause, durationMs }: HearsayEvent): void {
+    // A host notices the exit a little later than its kill.
+    if (kind !== "died" && (cause !== "aimed" || durationMs)) return;
     const sinceStartMs = (atMs ?? 0) - (this.#options.monitor.startedAtMs ?? Infinity);
     this.#assembler.recordExit(robot as RobotId, generation ?? 0, sinceStartMs);
   }
@@ -83,7 +90,7 @@ export class ObservationLoop {
   };
 
   async #run(): Promise<void> {
-    const { config, monitor, onEnd } = this.#options;
+    const { config, monitor, aimed, onEnd } = this.#options;
     while (monitor.startup === undefined && !this.#isClosed) await sleep(POLL_MS);
     for (const group of monitor.startup?.absent ?? []) this.#assembler.recordAbsence(group);
     const startedAtMs = monitor.startedAtMs!;
@@ -96,7 +103,8 @@ export class ObservationLoop {
         await this.#read(round, startedAtMs);
         continue;
       }
-      const { update, end } = await this.#child.observe(assembled);
+      const outcomes = await aimed.outcomesBy(observedAtMs(config, round));
+      const { update, orders = [], end } = await this.#child.observe({ ...assembled, outcomes });
       if (this.#isClosed) return;
       if (update !== undefined) {
         const event = observedEvent(update, startedAtMs);
@@ -105,6 +113,7 @@ export class ObservationLoop {
         this.#unpublished.push(event);
       }
       if (end !== undefined) return onEnd(end);
+      for (const fault of orders) aimed.order(fault);
       round = nextObservedRound(config, round)!;
     }
   }

@@ -7,6 +7,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
+import type { AimedFault } from "../../lib/gossip/aimed_faults.ts";
 import type { ObservedUpdate } from "../../lib/gossip/observed_event.ts";
 import { HEARTBEAT_MS } from "../../robots/process/host_protocol.ts";
 import type { ProtocolSource } from "../../robots/protocols/compile.ts";
@@ -19,14 +20,23 @@ import type { AssembledRound } from "./round_assembler.ts";
 
 const PROGRAM = fileURLToPath(new URL("./main.ts", import.meta.url));
 
-/** The first message to the process. Each further one is an {@linkcode AssembledRound}. */
+/** The first message to the process. Each further one is an {@linkcode ObserverInput}. */
 export interface ObserverSettings {
   readonly config: RunConfig;
   readonly source: ProtocolSource | undefined;
   readonly plan: FaultPlan;
 }
 
+/** When the order with an index was carried out, or null if it was skipped. */
+export type FaultOutcome = readonly [index: number, atMs: number | null];
+
+export interface ObserverInput extends AssembledRound {
+  /** The outcomes since the previous round. They cover all orders that were due by this one. */
+  readonly outcomes: readonly FaultOutcome[];
+}
+
 export interface ObserverReply {
+  readonly orders?: readonly AimedFault[];
   /** Absent if the observer has failed. */
   readonly update?: ObservedUpdate;
   /** Present if this round ends the run. */
@@ -69,7 +79,7 @@ export class ObserverChild {
   }
 
   /** Observes the next round. Only one call may be pending. Never rejects. */
-  async observe(assembled: AssembledRound): Promise<ObserverReply> {
+  async observe(assembled: ObserverInput): Promise<ObserverReply> {
     const { protocol, robots } = this.#config;
     const { promise, resolve } = Promise.withResolvers<ObserverReply>();
     const fail = (cause: "error" | "protocol-error", problem: string): void => {
@@ -90,7 +100,7 @@ export class ObserverChild {
   /** Kills the process, which also ends a pending call. Idempotent. */
   readonly close = (): void => void this.#process.kill("SIGKILL");
 
-  #send(message: ObserverSettings | AssembledRound): void {
+  #send(message: ObserverSettings | ObserverInput): void {
     if (this.#process.connected) this.#process.send(message, () => {});
   }
 }

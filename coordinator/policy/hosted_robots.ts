@@ -59,6 +59,8 @@ export interface HostedRobot<Process extends RobotProcess> {
   exitedAtMs: number;
   /** Minimum downtime requested by a kill command. */
   downMs: number;
+  /** Whether the observer has ordered that kill, which then does not count as a crash. */
+  isAimedAt?: boolean;
   /** Time at which the robot was first seen without a lease. */
   unheldSinceMs?: number | undefined;
 }
@@ -175,13 +177,15 @@ export class HostedRobots<Process extends RobotProcess> {
     uptimeMs: number,
     isPermanent = false,
   ): number | "failed" | undefined {
-    const { state, downMs, restartPolicy } = record;
+    const { state, downMs, restartPolicy, isAimedAt } = record;
+    record.isAimedAt = false;
     record.cancelTimer?.();
     [record.state, record.child, record.downMs] = ["absent", undefined, 0];
     record.exitedAtMs = this.#options.nowMs();
     if (this.#isOver || state === "superseded" || isPermanent) return undefined;
     const { random, after } = this.#options;
-    const backoffMs = state === "leaving" ? 0 : restartPolicy.recordCrash(uptimeMs, random);
+    const backoffMs =
+      state === "leaving" || isAimedAt ? 0 : restartPolicy.recordCrash(uptimeMs, random);
     if (backoffMs === undefined) return "failed";
     const delayMs = Math.max(backoffMs, downMs);
     record.state = "restarting";

@@ -4,6 +4,7 @@
  * @module
  */
 import type { HearsayEvent } from "../../lib/events.ts";
+import type { AimedFaultRecord } from "../../lib/gossip/aimed_faults.ts";
 import type { ObservedRound, RunObservation } from "../../lib/gossip/observation.ts";
 import { type ObservedUpdate, observedUpdateOf } from "../../lib/gossip/observed_event.ts";
 import { CurveSketch } from "../../results/curve_sketch.ts";
@@ -17,6 +18,7 @@ export class ObserverTally {
   readonly sketch: CurveSketch = new CurveSketch();
   /** The latest observed round, with the observer's names and notes. */
   latest: ObservedUpdate | undefined;
+  readonly #faults = new Map<number, AimedFaultRecord>();
   readonly #timeline: RunTimeline;
   readonly #crashes: RunCrashes;
 
@@ -31,6 +33,7 @@ export class ObserverTally {
     if (update === undefined || update.row.round <= (this.latest?.row.round ?? -1)) return;
     this.latest = update;
     this.curve.push(update.row);
+    for (const fault of update.faults ?? []) this.#faults.set(fault.index, fault);
     for (const name of update.names) this.sketch.names.add(name);
     this.sketch.add(update.row);
   }
@@ -49,6 +52,7 @@ export class ObserverTally {
       answer,
       notes,
       advice,
+      ...(this.#faults.size > 0 && { faults: [...this.#faults.values()] }),
       survivors: this.#crashes.survivors,
       totals,
     };

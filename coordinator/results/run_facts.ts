@@ -106,6 +106,7 @@ export function factsOf(finished: FinishedRun): RealRunFacts {
       absent,
       damage: tally.damage,
       hasProcessFaults: tally.processFaults.size > 0,
+      hasLateTimers: tally.timers.describeLateness() !== undefined,
       sentToCrashed: tally.fired.get(RECIPIENT_CRASHED) ?? 0,
       errors: errorsOf(finished),
       warnings: [...warnings, ...(collected?.warnings ?? [])],
@@ -246,15 +247,18 @@ function explainOverload(
   const symptoms =
     describeOverload(measurements, gossipMs, hopMs) ??
     (deliveries ? describeLatePercentile(tally.stream!.waits, deliveries, hopMs) : undefined);
+  const lateTimers = tally.timers.describeLateness();
   // A message storm or an endless loop would overload any machine.
-  if (symptoms === undefined || protocolError !== undefined) return null;
+  if (protocolError !== undefined) return null;
+  if (symptoms === undefined)
+    return lateTimers ? `the machine could not keep up with the protocol: ${lateTimers}` : null;
   const interval = stream ? "the stream" : `the interval of ${formatDuration(gossipMs)}`;
   // A paused or slow robot has the same symptoms.
   const subject =
     tally.processFaults.size > 0
       ? "because of faults or load, the run"
       : "the machine or its link to Redis";
-  return `${subject} could not keep up with ${interval}: ${symptoms}`;
+  return `${subject} could not keep up with ${interval}: ${symptoms}${lateTimers ? `; ${lateTimers}` : ""}`;
 }
 
 /** Explains a failure in which gossip died out. */

@@ -13,6 +13,8 @@ export interface ObservedUpdate extends Pick<
   "names" | "booleans" | "answer" | "notes" | "advice"
 > {
   readonly row: ObservedRound;
+  /** The orders of this round, and the earlier ones that have got their outcome. */
+  readonly faults?: RunObservation["faults"];
   /** The violation that the observer has declared in this round, in its own words. */
   readonly violation?: string | undefined;
 }

@@ -1,7 +1,7 @@
 /**
  * Counts how long the messages and publications of a real stream have waited for the machine, and
  * decides whether that can have moved a percentile of the latency. The mean lag cannot tell, because
- * one short pause moves the 99th percentile and hardly changes the mean.
+ * one short pause moves the 99th percentile and hardly changes the mean. Also counts late timers.
  *
  * @module
  */
@@ -16,6 +16,41 @@ const LATE_FRACTION = 0.1;
 
 /** A message waits once until Redis has stored it, and once more until its recipient reads it. */
 const WAITS_PER_MESSAGE = 2;
+
+/** On a machine that keeps up, timers are about 1 ms late, and few of them later than this. */
+const TIMER_LATE_MS = 5;
+
+/** One short stall is no overload, even in a run with few timers. */
+const TIMERS_LATE_MS_MIN = 250;
+
+/** Counts the timers that have fired, and those that the machine has delayed by a tenth. */
+export class TimerCounts {
+  timers = 0;
+  lateTimers = 0;
+  /** The total lateness of the late ones. */
+  timersLateMs = 0;
+
+  add(lateMs: number, delayMs: number): void {
+    this.timers += 1;
+    if (lateMs <= Math.max(TIMER_LATE_MS, LATE_FRACTION * delayMs)) return;
+    this.lateTimers += 1;
+    this.timersLateMs += lateMs;
+  }
+
+  /** Removes the counts, and returns them as the fields of a `measured` event. */
+  drain(): Pick<TimerCounts, "timers" | "lateTimers" | "timersLateMs"> {
+    const { timers, lateTimers, timersLateMs } = this;
+    this.timers = this.lateTimers = this.timersLateMs = 0;
+    return { timers, lateTimers, timersLateMs };
+  }
+
+  /** Says how late the timers were, or returns `undefined` unless over a tenth of them were. */
+  describeLateness(): string | undefined {
+    const { timers, lateTimers, timersLateMs } = this;
+    if (lateTimers <= LATE_FRACTION * timers || timersLateMs < TIMERS_LATE_MS_MIN) return undefined;
+    return `${roughPercent(lateTimers / timers)} of the timers were late, by ${formatDuration(timersLateMs / lateTimers)} on average`;
+  }
+}
 
 /** Counts waits in buckets of growing width. The first one ends at 1 ms, the precision of the clocks. */
 export class WaitHistogram {

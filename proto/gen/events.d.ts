@@ -55,6 +55,10 @@ export namespace hearsay {
             declaredUploadMsMax: number;
             appearances: hearsay.v1.Appearance.$Properties[];
             durationMs: number;
+            timers: number;
+            lateTimers: number;
+            timersLateMs: number;
+            plan: string;
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -106,6 +110,10 @@ export namespace hearsay {
                 declaredUploadMsMax?: (number|null);
                 appearances?: (hearsay.v1.Appearance.$Properties[]|null);
                 durationMs?: (number|null);
+                timers?: (number|null);
+                lateTimers?: (number|null);
+                timersLateMs?: (number|null);
+                plan?: (string|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = {
@@ -154,6 +162,10 @@ export namespace hearsay {
               declaredUploadMsMax?: number|null;
               appearances?: hearsay.v1.Appearance.$Shape[]|null;
               durationMs?: number|null;
+              timers?: number|null;
+              lateTimers?: number|null;
+              timersLateMs?: number|null;
+              plan?: string|null;
               $unknowns?: Uint8Array[];
             };
         }

@@ -76,6 +76,10 @@ export const hearsay = $root.hearsay = (() => {
              * @property {number|null} [declaredUploadMsMax] Event declaredUploadMsMax
              * @property {Array.<hearsay.v1.Appearance.$Properties>|null} [appearances] Event appearances
              * @property {number|null} [durationMs] Event durationMs
+             * @property {number|null} [timers] Event timers
+             * @property {number|null} [lateTimers] Event lateTimers
+             * @property {number|null} [timersLateMs] Event timersLateMs
+             * @property {string|null} [plan] Event plan
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -135,6 +139,10 @@ export const hearsay = $root.hearsay = (() => {
              *   declaredUploadMsMax?: number|null;
              *   appearances?: Array.<hearsay.v1.Appearance.$Shape>|null;
              *   durationMs?: number|null;
+             *   timers?: number|null;
+             *   lateTimers?: number|null;
+             *   timersLateMs?: number|null;
+             *   plan?: string|null;
              *   $unknowns?: Array.<Uint8Array>;
              * }} hearsay.v1.Event.$Shape
              */
@@ -526,6 +534,38 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.durationMs = 0;
 
             /**
+             * Event timers.
+             * @member {number} timers
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.timers = 0;
+
+            /**
+             * Event lateTimers.
+             * @member {number} lateTimers
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.lateTimers = 0;
+
+            /**
+             * Event timersLateMs.
+             * @member {number} timersLateMs
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.timersLateMs = 0;
+
+            /**
+             * Event plan.
+             * @member {string} plan
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.plan = "";
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -647,6 +687,14 @@ export const hearsay = $root.hearsay = (() => {
                 }
                 if (m.durationMs != null && $Object.hasOwnProperty.call(m, "durationMs") && !$Object.is(m.durationMs, 0))
                     w.uint32(/* id 46, wireType 1 =*/369).double(m.durationMs);
+                if (m.timers != null && $Object.hasOwnProperty.call(m, "timers") && m.timers !== 0)
+                    w.uint32(/* id 47, wireType 0 =*/376).uint32(m.timers);
+                if (m.lateTimers != null && $Object.hasOwnProperty.call(m, "lateTimers") && m.lateTimers !== 0)
+                    w.uint32(/* id 48, wireType 0 =*/384).uint32(m.lateTimers);
+                if (m.timersLateMs != null && $Object.hasOwnProperty.call(m, "timersLateMs") && !$Object.is(m.timersLateMs, 0))
+                    w.uint32(/* id 49, wireType 1 =*/393).double(m.timersLateMs);
+                if (m.plan != null && $Object.hasOwnProperty.call(m, "plan") && m.plan !== "")
+                    w.uint32(/* id 50, wireType 2 =*/402).string(m.plan);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -1107,6 +1155,42 @@ export const hearsay = $root.hearsay = (() => {
                                 m.durationMs = v;
                             else
                                 delete m.durationMs;
+                            continue;
+                        }
+                    case 47: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.uint32())
+                                m.timers = v;
+                            else
+                                delete m.timers;
+                            continue;
+                        }
+                    case 48: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.uint32())
+                                m.lateTimers = v;
+                            else
+                                delete m.lateTimers;
+                            continue;
+                        }
+                    case 49: {
+                            if (u !== 1)
+                                break;
+                            if (!$Object.is(v = r.double(), 0))
+                                m.timersLateMs = v;
+                            else
+                                delete m.timersLateMs;
+                            continue;
+                        }
+                    case 50: {
+                            if (u !== 2)
+                                break;
+                            if ((v = r.stringVerify()).length)
+                                m.plan = v;
+                            else
+                                delete m.plan;
                             continue;
                         }
                     }

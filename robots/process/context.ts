@@ -12,6 +12,7 @@ import type { Graph } from "../../lib/gossip/topology.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import { countsDeliveries } from "../protocols/choice.ts";
 import type { ProtocolRunner } from "../protocols/runner.ts";
+import type { PersistedStates } from "../redis/persisted_states.ts";
 import type { RunCrashes } from "../redis/run_crashes.ts";
 
 /** The context of the whole process. */
@@ -28,6 +29,8 @@ export interface GroupContext {
   readonly agreement?: AgreementChecksum | undefined;
   /** @default anti-entropy */
   readonly runner?: ProtocolRunner | undefined;
+  /** Present if there is a runner. */
+  readonly persisted?: PersistedStates | undefined;
   readonly reporter: EventReporter;
   readonly logger: Logger;
   /** Tells the host that the process is working, although it does not return to its event loop. */

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { EventOf } from "../../lib/events.ts";
 import type { RobotId } from "../../lib/ids.ts";
 import type { LogLevel } from "../../lib/platform/logger.ts";
 import type { RunName } from "../redis/keys.ts";
@@ -51,7 +52,7 @@ export interface ControlCommand {
    */
   readonly forMs?: number;
   /**
-   * Whether the process must permanently delete its copy of the robot's share of the secret.
+   * Whether a kill erases the robot's durable state, and the process's copy of its share.
    *
    * @default false
    */
@@ -61,6 +62,19 @@ export interface ControlCommand {
    * event.
    */
   readonly reason?: string;
+  /** The number of the observer's order, from 1, if this is one. */
+  readonly order?: number;
+  /** When the order is due, in milliseconds since time zero. @default now */
+  readonly atMs?: number;
+}
+
+/** Returns the fields of the `faulted` event with which the executor of an order confirms it. */
+export function orderOutcome(
+  { command, forMs = 0, reason = "", order = 0 }: ControlCommand,
+  hasHit: boolean,
+): Required<Pick<EventOf<"faulted">, "cause" | "reason" | "batch" | "durationMs">> {
+  const durationMs = command === "pause" ? Math.max(1, forMs) : 0;
+  return { cause: hasHit ? "aimed" : "missed", reason, batch: order, durationMs };
 }
 
 export type ChildCommand =

@@ -93,6 +93,11 @@ export class RobotFaults implements PublishingFaults {
     return startedAtMs + this.#group.clocks.read(this.#self, trueMs - startedAtMs);
   }
 
+  /** Returns how many times as fast as true time the robot's timers run. */
+  timerRate(): number {
+    return this.#group.clocks.rate(this.#self, this.#sinceStartMs());
+  }
+
   /** Records the late-start fault and returns the startup delay in milliseconds. */
   lateStartMs(): number {
     return this.#group.lifecycle.lateStartMs(this.#self);

@@ -30,8 +30,10 @@ export class SlowInputs {
   /**
    * Handles an input immediately if there is no delay, and queues it otherwise. Returns `false` if
    * the input was dropped.
+   *
+   * @param isDroppable Whether a full queue drops the input.
    */
-  enqueue(handle: () => void): boolean {
+  enqueue(handle: () => void, isDroppable = true): boolean {
     if (this.#closed) return false;
     const { slowMs, waitingMax, onOverflow } = this.#options;
     if (this.#timer === undefined) {
@@ -41,12 +43,17 @@ export class SlowInputs {
         return true;
       }
       this.#wait(delayMs);
-    } else if (this.#waiting.length >= waitingMax) {
+    } else if (isDroppable && this.#waiting.length >= waitingMax) {
       onOverflow();
       return false;
     }
     this.#waiting.push(handle);
     return true;
+  }
+
+  remove(handle: () => void): void {
+    const index = this.#waiting.indexOf(handle);
+    if (index >= 0) this.#waiting.splice(index, 1);
   }
 
   /** Handles all queued inputs immediately. Called when the fault ends. */

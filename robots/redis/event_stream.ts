@@ -286,7 +286,7 @@ function predicateOf(
     case "disturbed":
       return "noticed a disturbance";
     case "faulted":
-      return "was hit by a fault";
+      return cause === "missed" ? "was down or paused, and missed a fault" : "was hit by a fault";
     case "stuck":
       if (cause === "no-progress") return "makes no progress";
       return reason ? "cannot finish" : "can finish again";

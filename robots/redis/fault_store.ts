@@ -1,5 +1,5 @@
 /**
- * Stores the active fault plan of an attempt.
+ * Stores the active fault plan of an attempt, and the partitions that its observer has ordered.
  *
  * @module
  */
@@ -37,6 +37,7 @@ export class FaultStore {
   readonly #attempt: Attempt;
   #latest: StoredFaults = { version: undefined, plan: NO_FAULTS };
   #active: ActiveFaults | undefined;
+  #partitions = { version: null as string | null, plan: NO_FAULTS };
 
   constructor(attempt: Attempt) {
     this.#attempt = attempt;
@@ -58,6 +59,23 @@ export class FaultStore {
     const plan = json ? decodePlan(json) : NO_FAULTS;
     if (plan !== undefined) this.#active = { ...planDuration(plan), sinceMs: monotonicNowMs() };
     return (this.#latest = { version, plan });
+  }
+
+  /** Returns the observer's partitions. The object is reused until they change. */
+  async partitions(): Promise<FaultPlan> {
+    const { redis, keys } = this.#attempt;
+    const version = await redis.hget(keys.faults, "aimedVersion");
+    if (version !== this.#partitions.version) {
+      const json = await redis.hget(keys.faults, "aimed");
+      this.#partitions = { version, plan: decodePlan(json ?? "") ?? NO_FAULTS };
+    }
+    return this.#partitions.plan;
+  }
+
+  /** Replaces the observer's partitions. They are no part of the plan, which users may replace. */
+  async setPartitions(plan: FaultPlan): Promise<void> {
+    const fields = ["aimedVersion", randomUUID(), "aimed", JSON.stringify(plan)];
+    await this.#attempt.write("HSET", this.#attempt.keys.faults, ...fields);
   }
 
   /**

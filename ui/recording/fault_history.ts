@@ -6,7 +6,7 @@
 import { describeFaults, describeRule, type TimedFault } from "../../lib/faults/describe.ts";
 import { decodePlan } from "../../lib/faults/parse_plan.ts";
 import { type FaultPlan, isPartitionRule, NO_FAULTS, type Rule } from "../../lib/faults/plan.ts";
-import type { HearsayEvent } from "../../lib/events.ts";
+import { AIMED_PARTITION, type HearsayEvent } from "../../lib/events.ts";
 import { overlapOf } from "../../lib/robot_list.ts";
 
 /** A partition rule and its active interval. Times are milliseconds since the start of the run. */
@@ -22,6 +22,8 @@ interface Entry extends TimedFault {
   toMs: number | null;
   readonly rule?: Rule;
   readonly robot?: string;
+  /** The number of the observer's order, if this is one. A simulation has those faults too. */
+  readonly order?: number;
 }
 
 export class FaultHistory {
@@ -31,7 +33,9 @@ export class FaultHistory {
   readonly #entries: Entry[];
   #active: readonly Entry[];
   /** Descriptions of all partition rules seen so far. Events use these strings as drop reasons. */
-  readonly #reasons = new Set<string>();
+  readonly #reasons = new Set([AIMED_PARTITION]);
+  /** The observer's orders so far. An outage can repeat their events. */
+  readonly #orders = new Set<number>();
 
   /** @param startedAtMs Start of the run, on the same clock as the event timestamps. */
   constructor(startedAtMs: number, killEveryMs?: number) {
@@ -64,12 +68,19 @@ export class FaultHistory {
 
   /** Whether a rule was added or removed after time zero. */
   get hasPlanChanged(): boolean {
-    return this.#entries.some(({ rule, fromMs, toMs }) => rule && fromMs + (toMs ?? 0) > 0);
+    return this.#entries.some(
+      ({ rule, order, fromMs, toMs }) => rule && !order && fromMs + (toMs ?? 0) > 0,
+    );
   }
 
   /** Whether a user has killed or paused a robot. */
   get hasCommands(): boolean {
-    return this.#entries.some(({ robot, toMs }) => robot && toMs !== 0);
+    return this.#entries.some(({ robot, order, toMs }) => robot && !order && toMs !== 0);
+  }
+
+  /** Whether the observer has injected a fault. */
+  get hasOrders(): boolean {
+    return this.#orders.size > 0;
   }
 
   get partitions(): PartitionInterval[] {
@@ -87,15 +98,24 @@ export class FaultHistory {
     return this.#reasons.has(reason);
   }
 
-  apply({ kind, cause, robot, reason, atMs, durationMs }: HearsayEvent): void {
+  apply({ kind, cause, robot, reason, atMs, durationMs, batch, plan }: HearsayEvent): void {
     const nowMs = Math.max(0, Math.round((atMs ?? 0) - this.#startedAtMs));
     if (kind === "planned") this.#changePlan(reason ?? "", nowMs);
     else if (kind === "restarted")
       this.#end((entry) => !!entry.robot && !!overlapOf(entry.robot, robot), nowMs);
-    else if (cause === "command") {
+    else if (cause === "command" || (cause === "aimed" && !this.#orders.has(batch!))) {
+      if (batch) this.#orders.add(batch);
       // A kill lasts until the restart, whereas the length of a pause is known.
-      const toMs = durationMs ? nowMs + durationMs : null;
-      this.#begin({ what: reason ?? "", fromMs: nowMs, toMs, robot });
+      const toMs = durationMs ? nowMs + Math.round(durationMs) : null;
+      const rule = plan ? decodePlan(plan)?.rules[0] : undefined;
+      this.#begin({
+        what: reason ?? "",
+        fromMs: nowMs,
+        toMs,
+        robot,
+        order: batch ?? 0,
+        ...(rule && { rule }),
+      });
     }
   }
 

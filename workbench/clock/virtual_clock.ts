@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { TimerQueue } from "./timer_queue.ts";
+import { TimerQueue } from "../../lib/timer_queue.ts";
 import { unguarded } from "./unguarded.ts";
 import type { Cancel, Clock } from "./clock.ts";
 
@@ -88,7 +88,7 @@ export class VirtualClock implements Clock {
       this.#isStepSkipped = false;
       return;
     }
-    const dueNs = this.#timers.nextNs;
+    const dueNs = this.#timers.nextDue;
     const action = this.#timers.take(dueNs);
     if (action === undefined)
       throw new Error("deadlock: the run is still waiting but no timers are pending");

@@ -171,13 +171,15 @@ export class RoundReporter implements Part {
   }
 
   async #send(): Promise<void> {
-    const { store, group } = this.#context;
+    const { store, group, persisted } = this.#context;
     while (this.#queue.length > 0) {
       let count = 0;
       for (let bytes = 0; bytes < REPORT_BATCH_BYTES && count < this.#queue.length; count++)
         bytes += pieceBytes(this.#queue[count]!);
       const batch = this.#queue.slice(0, count);
       this.#sendingRound = batch.at(-1)!.round;
+      // A report must not show a state that a crash could still undo.
+      if (persisted?.stored && !(await persisted.stored)) break;
       const accepted = await store.reports.append(group, batch, this.#bytesMax).catch(ignoreOutage);
       this.#remove(0, accepted ?? 0);
       if (accepted === count) continue;

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { TimerQueue } from "../../clock/timer_queue.ts";
+import { TimerQueue } from "../../../lib/timer_queue.ts";
 import { Alarm } from "./alarm.ts";
 import type { Cancel, Clock } from "../../clock/clock.ts";
 
@@ -32,7 +32,7 @@ const POLL_THRESHOLD_NS = 2 * WAKEUP_LATENCY_NS;
 export class WallClock implements Clock {
   readonly #startedNs = process.hrtime.bigint();
   readonly #timers = new TimerQueue();
-  readonly #alarm = new Alarm(this.#startedNs, () => this.#scheduleWakeup(this.#timers.nextNs));
+  readonly #alarm = new Alarm(this.#startedNs, () => this.#scheduleWakeup(this.#timers.nextDue));
   readonly #turn = (): void => this.#fireDueTimers();
   #isTurnScheduled = false;
   #isStopped = false;
@@ -44,7 +44,7 @@ export class WallClock implements Clock {
 
   /** Time by which the earliest pending timer is overdue, or 0. */
   get lagNs(): number {
-    return Math.max(0, this.nowNs() - this.#timers.nextNs);
+    return Math.max(0, this.nowNs() - this.#timers.nextDue);
   }
 
   nowNs(): number {
@@ -89,7 +89,7 @@ export class WallClock implements Clock {
         action();
       }
     } finally {
-      this.#scheduleWakeup(this.#timers.nextNs);
+      this.#scheduleWakeup(this.#timers.nextDue);
     }
   }
 }

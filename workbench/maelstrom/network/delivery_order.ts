@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { TimerQueue } from "../../clock/timer_queue.ts";
+import { TimerQueue } from "../../../lib/timer_queue.ts";
 import type { Clock } from "../../clock/clock.ts";
 import type { DeliveryMode } from "../plan.ts";
 
@@ -42,7 +42,7 @@ export class DeliveryScheduler {
     this.#queues.set(receiver, queue);
     this.#clock.at(dueNs, () => {
       arrive();
-      const nextNs = queue.nextNs;
+      const nextNs = queue.nextDue;
       const next = queue.take(Infinity);
       if (next === undefined) this.#queues.delete(receiver);
       else this.#take(receiver, queue, nextNs, next);

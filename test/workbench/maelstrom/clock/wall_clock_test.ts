@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { PassThrough } from "node:stream";
 import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { TimerQueue } from "../../../../workbench/clock/timer_queue.ts";
+import { TimerQueue } from "../../../../lib/timer_queue.ts";
 import { NS_PER_MS, sleep } from "../../../../workbench/clock/clock.ts";
 import { WallClock } from "../../../../workbench/maelstrom/clock/wall_clock.ts";
 import { eventually } from "../../../support/eventually.ts";
@@ -137,12 +137,12 @@ function assertStableOrder(entries: { dueNs: number; isCancelled: boolean }[]): 
   for (const [i, { isCancelled }] of entries.entries()) if (isCancelled) cancels[i]!();
   const active = entries.map((each, i) => ({ ...each, i })).filter((each) => !each.isCancelled);
   expect(queue.size).toBe(active.length);
-  expect(queue.nextNs).toBe(Math.min(Infinity, ...active.map(({ dueNs }) => dueNs)));
+  expect(queue.nextDue).toBe(Math.min(Infinity, ...active.map(({ dueNs }) => dueNs)));
   for (let nowNs = 0; nowNs <= LATEST_NS; nowNs++) {
     for (let action = queue.take(nowNs); action !== undefined; action = queue.take(nowNs)) {
       action();
     }
-    if (queue.nextNs <= nowNs) throw new Error(`a timer due at ${nowNs} was not returned`);
+    if (queue.nextDue <= nowNs) throw new Error(`a timer due at ${nowNs} was not returned`);
   }
   expect(done).toEqual(active.sort((a, b) => a.dueNs - b.dueNs).map(({ i }) => i));
   expect(queue.size).toBe(0);

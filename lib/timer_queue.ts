@@ -1,20 +1,23 @@
 /**
- * Binary min-heap of timers. Timers with equal deadlines fire in insertion order.
+ * Binary min-heap of timers, in any unit of time. Timers with equal deadlines fire in insertion order.
  *
  * @module
  */
-import type { Cancel } from "./clock.ts";
+import type { Cancel } from "./environment.ts";
 
 interface Timer {
-  readonly dueNs: number;
+  readonly due: number;
   /** Insertion order, used to break ties. */
   readonly order: number;
   /** The timer's callback, or `undefined` once the timer has fired or been canceled. */
   action: (() => void) | undefined;
 }
 
+/** Fewer canceled timers are not worth removing early. */
+const CANCELED_TIMERS_MIN = 1024;
+
 export class TimerQueue {
-  readonly #heap: Timer[] = [];
+  #heap: Timer[] = [];
   #added = 0;
   #size = 0;
 
@@ -24,13 +27,18 @@ export class TimerQueue {
   }
 
   /** Earliest deadline, or `Infinity` if the queue is empty. */
-  get nextNs(): number {
+  get nextDue(): number {
     while (this.#heap.length > 0 && this.#heap[0]!.action === undefined) pop(this.#heap);
-    return this.#heap[0]?.dueNs ?? Infinity;
+    return this.#heap[0]?.due ?? Infinity;
   }
 
-  add(dueNs: number, action: () => void): Cancel {
-    const timer: Timer = { dueNs, order: this.#added++, action };
+  add(due: number, action: () => void): Cancel {
+    const timer: Timer = { due, order: this.#added++, action };
+    // Long timers that are canceled again and again must not pile up. A sorted array is a heap.
+    if (this.#heap.length > 2 * this.#size + CANCELED_TIMERS_MIN)
+      this.#heap = this.#heap
+        .filter((each) => each.action)
+        .sort((a, b) => (isBefore(a, b) ? -1 : 1));
     push(this.#heap, timer);
     this.#size += 1;
     return () => {
@@ -40,9 +48,9 @@ export class TimerQueue {
     };
   }
 
-  /** Removes and returns the earliest action that is due at `nowNs`. */
-  take(nowNs: number): (() => void) | undefined {
-    if (this.nextNs > nowNs || this.#size === 0) return undefined;
+  /** Removes and returns the earliest action that is due at `now`. */
+  take(now: number): (() => void) | undefined {
+    if (this.nextDue > now || this.#size === 0) return undefined;
     const timer = pop(this.#heap)!;
     const { action } = timer;
     timer.action = undefined;
@@ -58,7 +66,7 @@ export class TimerQueue {
 }
 
 function isBefore(a: Timer, b: Timer): boolean {
-  return a.dueNs === b.dueNs ? a.order < b.order : a.dueNs < b.dueNs;
+  return a.due === b.due ? a.order < b.order : a.due < b.due;
 }
 
 /**
