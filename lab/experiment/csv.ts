@@ -10,12 +10,16 @@ import { shellCommand } from "../../lib/platform/shell_command.ts";
 import { type CsvCell, formatCsv } from "../../lib/tables/table.ts";
 import { type ExperimentSubject, type ExperimentSummary, measureNames } from "../charts/summary.ts";
 import { costPeriodOf } from "./combination.ts";
+import { changesOf, type CurveChanges, roundsOf } from "./curve_changes.ts";
 import type { RowJournal } from "./journal.ts";
 import { type ExperimentRow, type InterruptedRun, isUnreached, type RunBatch } from "./rows.ts";
 import type { OutputKind } from "../../lib/storage/write_output.ts";
 
 /** The upload counts of a run without a bandwidth limit, if other runs have one. */
 export const UNLIMITED_UPLOADS = { dropped: 0, backlog: 0, saturated: 0 };
+
+/** The most repeated rounds that the file of curves spells out by default. They take about 5 MB. */
+export const REPEATED_ROUNDS_MAX = 50_000;
 
 /** The CSV file and the curves, whose headers start with the same columns. */
 export const TABLE_OUTPUT: OutputKind = {
@@ -98,11 +102,17 @@ export function reportedRows(
   });
 }
 
-/** Yields one line for each observed round, run by run, because all of them may not fit in memory. */
+/**
+ * Yields one line for each observed round, run by run, because all of them may not fit in memory.
+ *
+ * @param mergesRepeats Whether equal rounds share a line. There is then no column `round`, so that a
+ *   script that expects every round fails instead of computing wrong means.
+ */
 export function* curvesCsv(
   batches: readonly RunBatch[],
   journal: RowJournal,
   interrupted: readonly InterruptedRun[],
+  mergesRepeats: boolean,
 ): Generator<string> {
   const names = [
     ...new Set([
@@ -111,17 +121,34 @@ export function* curvesCsv(
     ]),
   ];
   const settings = Object.keys(batches[0]!.combination.cells);
-  yield formatCsv([[...settings, "mode", "seed", "status", ...CURVE_COLUMNS, ...names]]);
+  // No observer's name has a dot.
+  const columns = mergesRepeats
+    ? ["round.first", "round.last", ...CURVE_COLUMNS.slice(1)]
+    : CURVE_COLUMNS;
+  yield formatCsv([[...settings, "mode", "seed", "status", ...columns, ...names]]);
   for (const batch of batches) {
     for (const seed of batch.seeds) {
       const unfinished = interrupted.find((each) => each.batch === batch && each.seed === seed);
       const status = unfinished ? "interrupted" : journal.get(batch, seed)?.status;
       const run = [...Object.values(batch.combination.cells), batch.mode, seed, status];
-      const curve = unfinished?.curve ?? journal.readCurve(batch, seed);
-      const [, ...rows] = curveCells({ names, curve });
+      const changes = unfinished ? changesOf(unfinished.curve) : journal.readCurve(batch, seed);
+      const rows = mergesRepeats
+        ? mergedCells(changes, names)
+        : curveCells({ names, curve: roundsOf(changes) }).slice(1);
       // A curve has only finite numbers, which need no escaping.
       const start = formatCsv([run]).slice(0, -1);
       yield rows.map((cells) => `${start},${cells.join()}\n`).join("");
     }
   }
+}
+
+function mergedCells(changes: CurveChanges, names: readonly string[]): unknown[][] {
+  return changes.rows.map(([round, repeats, timeMs, robotsUp, missingReports, ...values]) => [
+    round,
+    round + repeats * changes.step,
+    timeMs,
+    robotsUp,
+    missingReports,
+    ...names.map((name) => values[changes.names.indexOf(name)]),
+  ]);
 }

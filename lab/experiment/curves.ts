@@ -5,6 +5,7 @@
  * @module
  */
 import { type CurveSummary, isInMeans, type MeanPoint } from "../charts/summary.ts";
+import { roundsOf } from "./curve_changes.ts";
 import type { RowJournal } from "./journal.ts";
 import type { RunBatch } from "./rows.ts";
 
@@ -34,7 +35,7 @@ export function summarizeCurves(
   const lineCount = batchCount * series.length * (1 + drawnSeeds.size);
   const pointsMax = Math.max(POINTS_MIN, Math.min(POINTS_MAX.each, POINTS_MAX.all / lineCount));
   for (const { seed } of journal.rowsOf(batch).filter(isInMeans)) {
-    const curve = journal.readCurve(batch, seed);
+    const curve = roundsOf(journal.readCurve(batch, seed));
     for (const { name, means, sample } of series) {
       const rounds = curve.filter(({ values }) => name in values);
       for (const { round, values, missingReports } of rounds) {

@@ -16,7 +16,6 @@ import {
   statSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import type { ObservedRound } from "../../lib/gossip/observation.ts";
 import { replaceControls } from "../../lib/json.ts";
 import { ownRelease } from "../../coordinator/host/release.ts";
 import { lockDirectory } from "../../lib/platform/directory_lock.ts";
@@ -29,6 +28,7 @@ import { type SettingName, settingOf, type SettingValues } from "../../robots/se
 import type { RobotScenario } from "../simulator/scenario.ts";
 import { hideSecret } from "../sweep/plan.ts";
 import type { RobotSeries } from "../simulator/series.ts";
+import { changesOf, countRepeats, type CurveChanges } from "./curve_changes.ts";
 import type { ExperimentRow, RunBatch } from "./rows.ts";
 import { hasValues } from "../charts/summary.ts";
 import { isFaultSetting } from "../../coordinator/settings/faults.ts";
@@ -99,6 +99,9 @@ export function questionsOf(given: SettingValues, base: RobotScenario, scope: un
   });
 }
 
+/** A row as a line has it. Release 0.2.0 and older have a `curve` instead of its `changes`. */
+type StoredRow = ExperimentRow & { readonly changes?: CurveChanges };
+
 type BatchKeys = Pick<RunBatch, "key" | "keyFor">;
 
 /**
@@ -151,7 +154,7 @@ export class RowJournal {
   readonly #rows = new Map<string, ExperimentRow>();
   /** The `questions` of each row that was loaded from the file. */
   readonly #questions = new Map<string, readonly string[]>();
-  readonly #curves = new Map<string, LineSpan>();
+  readonly #curves = new Map<string, LineSpan & { readonly repeats: number }>();
 
   /**
    * Opens or creates a journal. Failed runs of this release are not loaded, so they are tried again.
@@ -240,31 +243,47 @@ export class RowJournal {
     return [...new Set(rows.flatMap(({ names = [] }) => names))];
   }
 
+  /** Counts the observed rounds of these batches that only repeat the round before. */
+  countRepeats(batches: readonly RunBatch[]): number {
+    return batches
+      .flatMap(({ key, seeds }) => seeds.map((seed) => this.#curves.get(`${key}:${seed}`)))
+      .reduce((sum, span) => sum + (span?.repeats ?? 0), 0);
+  }
+
   /**
    * Reads the observed rounds of a run from the file. There are none if it failed or has not finished.
    *
    * @throws UserError if the journal was removed or replaced.
    */
-  readCurve({ key }: RunBatch, seed: number): readonly ObservedRound[] {
-    const id = `${key}:${seed}`;
+  readCurve({ key }: RunBatch, seed: number): CurveChanges {
+    const { changes, curve = [] } = this.#read(`${key}:${seed}`) ?? {};
+    return changes ?? changesOf(curve);
+  }
+
+  #read(id: string): StoredRow | undefined {
     const span = this.#curves.get(id);
-    if (this.#path === undefined || span === undefined) return [];
+    if (this.#path === undefined || span === undefined) return undefined;
     const text = readSpan(this.#path, span).toString();
     if (!text.startsWith(`{"id":"${id}"`))
       throw new UserError(`cannot read ${this.#path}: another program has changed it`);
-    return (JSON.parse(replaceControls(text)) as ExperimentRow).curve!;
+    return JSON.parse(replaceControls(text)) as StoredRow;
   }
 
   /** @throws UserError if the journal cannot be written. */
-  add({ key, questions }: RunBatch, seed: number, row: ExperimentRow): void {
+  add({ key, questions }: RunBatch, seed: number, { curve, ...rest }: ExperimentRow): void {
     const id = `${key}:${seed}`;
-    if (this.#path === undefined) return this.#remember(id, row);
+    if (this.#path === undefined) return this.#remember(id, rest);
+    const row = { ...rest, ...(curve && { changes: changesOf(curve) }) };
     this.#remember(id, row, append(this.#path, `${JSON.stringify({ id, questions, ...row })}\n`));
   }
 
-  #remember(id: string, { curve, ...row }: ExperimentRow, span?: LineSpan): void {
+  #remember(
+    id: string,
+    { curve, changes = curve && changesOf(curve), ...row }: StoredRow,
+    span?: LineSpan,
+  ): void {
     this.#rows.set(id, row);
-    if (curve && span) this.#curves.set(id, span);
+    if (changes && span) this.#curves.set(id, { ...span, repeats: countRepeats(changes) });
   }
 }
 

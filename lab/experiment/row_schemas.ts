@@ -7,9 +7,15 @@
 import { z } from "zod";
 import { replaceControls } from "../../lib/json.ts";
 import { ROW_STATUSES } from "../charts/summary.ts";
+import { countRepeats } from "./curve_changes.ts";
 import type { ExperimentRow } from "./rows.ts";
 
+/** Far more rounds than a run can have. An edited count could otherwise exhaust the memory. */
+const REPEATS_MAX = 1_000_000;
+
 const count = z.int().nonnegative();
+// The names become keys of plain objects.
+const valueName = z.string().refine((name) => !(name in Object.prototype));
 const numbersByName = z.record(z.string(), z.number());
 
 /** Validates the row of a simulated run that comes from another process. */
@@ -19,8 +25,7 @@ export const simulatedRowSchema = z.strictObject({
   values: numbersByName,
   valuesCutOff: z.array(z.string()).exactOptional(),
   coverageMs: z.array(z.number()),
-  // The names become keys of plain objects.
-  names: z.array(z.string().refine((name) => !(name in Object.prototype))).exactOptional(),
+  names: z.array(valueName).exactOptional(),
   booleans: z.array(z.string()).exactOptional(),
   missingReports: count.exactOptional(),
   curve: z
@@ -54,6 +59,15 @@ export const journalLine = z.object({
   ...simulatedRowSchema.shape,
   id: z.string(),
   questions: z.array(z.string()).optional(),
+  changes: z
+    .strictObject({
+      names: z.array(valueName),
+      step: z.int().positive(),
+      roundMs: z.number(),
+      rows: z.array(z.tuple([count, count, z.number(), count, count], z.number().nullable())),
+    })
+    .refine((changes) => countRepeats(changes) <= REPEATS_MAX)
+    .exactOptional(),
   overload: z.string().optional(),
   directory: z.string().optional(),
 });

@@ -258,6 +258,7 @@ test.each([
   ["--protocol flood,swim --words 1", "cannot compare swim, which has an observer, with flood"],
   ["--protocol swim --coverage 1", "cannot use --coverage with the protocol swim"],
   ["--protocol swim --timeout 1s", "cannot use --timeout with the protocol swim"],
+  ["--every-round", "cannot use --every-round without"],
   ["--measure error", "--measure must be one of rounds, time_ms,"],
 ])("refuses %s", async (options, message) => {
   const result = await hearsayInProcess(argumentsFor(options), { cwd: tempDirectory() });
@@ -301,4 +302,38 @@ test("keeps the rounds of an interrupted run, but not as a result", REQUIRES_LIN
     "measured 0,measured 1,interrupted 0,interrupted 1,interrupted 2",
   );
   expect(readFileSync(join(cwd, "out.jsonl"), "utf8").match(/"id"/g)).toHaveLength(1);
+});
+
+test("stores equal rounds once, and restores each of them with --every-round", async () => {
+  const cwd = tempDirectory();
+  writeFileSync(
+    join(cwd, "mine.mjs"),
+    `export default { parameters: { rounds: 60_001, observeEvery: 3 }, start: () => ({ report: () => 1 }),
+      observe: () => (_, round) => ({ late: round > 50_000 ? 7 : undefined, third: Math.floor(round / 20_000) }) };`,
+  );
+  const options = "--protocol mine.mjs --robots 1 --gossip-interval 7ms --seeds 3 --jobs 1";
+  const merged = await experiment(options, cwd);
+  expect(merged.stderr).toContain("--every-round");
+  expect(statSync(join(cwd, "out.jsonl")).size).toBeLessThan(5000);
+  const cellsOf = (...names: string[]): string[] =>
+    readCsv(cwd, "out.curves.csv")
+      .rows.filter(({ seed }) => seed === "2")
+      .map((row) => names.map((name) => row[name]).join());
+  expect(cellsOf("round", "round.first", "round.last", "time_ms", "late", "third")).toEqual([
+    ",0,19998,0,,0",
+    ",20001,39999,140007,,1",
+    ",40002,49998,280014,,2",
+    ",50001,59997,350007,7,2",
+    ",60000,60000,420000,7,3",
+    ",60001,60001,420007,7,3",
+  ]);
+  const whole = await experiment(`${options} --every-round`, cwd);
+  expect(whole.stderr).toMatch(/^[^\n]*reusing 3 finished runs[^\n]*\n$/);
+  expect(whole.summary).toEqual(merged.summary);
+  const rounds = [...Array.from({ length: 20_001 }, (_, i) => 3 * i), 60_001];
+  expect(cellsOf("round", "time_ms", "late", "third")).toEqual(
+    rounds.map((round) =>
+      [round, 7 * round, round > 50_000 ? 7 : "", Math.floor(round / 20_000)].join(),
+    ),
+  );
 });
