@@ -18,7 +18,7 @@ import { QuiescenceHonesty } from "./quiescence_honesty.ts";
 import { RightFile } from "./right_file.ts";
 import { SingleWinner } from "./single_winner.ts";
 import { Supervision } from "./supervision.ts";
-import { hasWinner, isAntiEntropy } from "../../robots/protocols/choice.ts";
+import { hasWinner, hasWords, isAntiEntropy } from "../../robots/protocols/choice.ts";
 
 /**
  * Creates the checkers for one run. One bug can make several checkers fail, so the checkers that
@@ -40,7 +40,7 @@ export function secretCheckers(truth: GroundTruth): {
     ...(hasWinner(truth)
       ? [new PrematureWinner(truth), new SingleWinner(truth), new RightFile(truth)]
       : []),
-    new NoLostWord(truth),
+    ...(hasWords(truth) ? [new NoLostWord(truth)] : []),
     new BoundedInbox(truth),
     new Supervision(truth),
     ...(hasWinner(truth) ? [honesty] : []),

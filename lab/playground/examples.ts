@@ -95,6 +95,13 @@ export const EXAMPLES: Readonly<Record<string, Example>> = {
     suggestion: "Set Loss to 30%: do arrows point to healthy robots too?",
     settings: { robots: 20, crash: 5, crashAtMs: 1000 },
   },
+  raft: {
+    title: "Electing a leader",
+    text: "A follower that hears no heartbeat for a random timeout asks for votes, and leads if a majority agrees.",
+    watch: "Watch the leader get killed, and the others elect a new one. Each arrow is a vote.",
+    suggestion: "Set max to 155: how long is there no leader?",
+    settings: { robots: 5, delayMs: 5 },
+  },
 };
 
 /** Returns the settings with which a protocol opens. */

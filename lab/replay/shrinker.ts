@@ -7,6 +7,7 @@ import type { Rule } from "../../lib/faults/plan.ts";
 import { canApplyCrashes } from "../../lib/faults/permanent_crashes.ts";
 import { namedSources, overlapOf, rangeName } from "../../lib/robot_list.ts";
 import { parseRule, restrictPlan } from "../../lib/faults/restrict_plan.ts";
+import { KeyedRandom, type Random, randomBelow } from "../../lib/random.ts";
 import { topologyProblem, type FileTopology, Graph } from "../../lib/gossip/topology.ts";
 import { DIED_OUT } from "../invariants/convergence.ts";
 import { roundsAllowed } from "../simulator/swarm.ts";
@@ -34,8 +35,9 @@ import type { AntiEntropyParameters } from "../../robots/protocols/anti_entropy.
  */
 const EXTRA_SEEDS = 20;
 
-/** Seeds with which a failure of an observed run is tried in fewer rounds. */
-const EARLIER_SEEDS = 200;
+/** Random variants of an observed run that are tried, and the events that they may take in all. */
+const VARIANTS_MAX = 4000;
+const VARIANT_EVENTS_MAX = 3_000_000;
 
 /** Maximum number of passes over the shrinking steps. */
 const PASSES_MAX = 20;
@@ -60,14 +62,28 @@ const TICKS_MAX = 4000;
 
 /** Removes fault rules, robots, words and ticks, and shortens the run. */
 export const ROBOT_SHRINKER: Shrinker<RobotScenario> = {
-  attemptsMax: SHRINK_ATTEMPTS_MAX,
+  attemptsMax: SHRINK_ATTEMPTS_MAX + VARIANTS_MAX,
   trials: (best) => new RobotTrials(best, endedEarly(best())).all(),
-  accepts: (candidate, original) =>
+  accepts: (candidate, original, best) =>
     canApplyCrashes(candidate.scenario.plan, candidate.scenario) &&
     (original.violation.checker === OBSERVER
-      ? wordingOf(candidate) === wordingOf(original) && !lacksLastFault(candidate)
+      ? wordingOf(candidate) === wordingOf(original) &&
+        !lacksLastFault(candidate) &&
+        !isWorseVariant(candidate, best)
       : endedEarly(candidate) || !endedEarly(original)),
 };
+
+/** Checks whether a candidate has only another seed or timing, and is no shorter for it. */
+function isWorseVariant(
+  { scenario, outcome }: FailingScenario<RobotScenario>,
+  best: FailingScenario<RobotScenario>,
+): boolean {
+  const sizeOf = ({ robots, words, copies, plan }: RobotScenario): number =>
+    robots + words + copies + plan.rules.length;
+  if (scenario.seed === best.scenario.seed || sizeOf(scenario) < sizeOf(best.scenario))
+    return false;
+  return outcome.events >= best.outcome.events;
+}
 
 /** An observer may be complaining that its latest order has had no effect, which would be no bug. */
 function lacksLastFault({ scenario, outcome }: FailingScenario<RobotScenario>): boolean {
@@ -153,21 +169,29 @@ class RobotTrials {
     yield* this.#lowerRounds(2);
     yield* this.#untilStable(() => [this.#dropRules(EXTRA_SEEDS), this.#shrinkWorld(EXTRA_SEEDS)]);
     yield* this.#simplifySettings();
-    yield* this.#failEarlier();
+    if (this.#failing().violation.checker === OBSERVER) yield* this.#tryVariants();
     if (this.#best.heal !== false) yield* this.#simplifyRules();
     yield* this.#dropAimedFaults();
     yield* this.#lowerRounds(1);
     yield* this.#shortenStream();
   }
 
-  /** Looks for seeds that fail in fewer rounds, because their traces are shorter. */
-  *#failEarlier(): Trials<RobotScenario> {
-    const { protocol, gossipMs, stream } = this.#best;
-    for (let i = 1; i <= EARLIER_SEEDS && !stream; i++) {
-      const rounds = Math.ceil(this.#failing().violation.atMs / gossipMs) - 1;
-      if (rounds < 1) return;
-      const seed = `${this.#seed}~${EXTRA_SEEDS + i}`;
-      yield { ...this.#best, seed, protocol: withParameters(protocol, { rounds }) };
+  /**
+   * A race that is rare enough survives no systematic step, and its trace can have thousands of lines.
+   * Random variants climb toward faults under which it happens sooner.
+   */
+  *#tryVariants(): Trials<RobotScenario> {
+    const draws = new KeyedRandom(`${this.#seed}:variants`);
+    let events = 0;
+    for (let i = 1; i <= VARIANTS_MAX && events < VARIANT_EVENTS_MAX; i++) {
+      const { outcome, violation } = this.#failing();
+      if (violation.atMs <= this.#best.gossipMs) return;
+      events += outcome.events;
+      draws.select(i);
+      const variant = variantOf(this.#best, draws.next);
+      if (topologyProblem(variant.topology, variant.robots) === undefined)
+        yield { ...variant, seed: `${this.#seed}~${EXTRA_SEEDS + i}` };
+      yield* this.#lowerRounds(1);
     }
   }
 
@@ -337,6 +361,26 @@ class RobotTrials {
       return [withSkippedTicks(this.#best, omitted)];
     });
   }
+}
+
+/** May remove a robot or a rule. If the faults end, it may also move and rescale them. */
+function variantOf(scenario: RobotScenario, random: Random): RobotScenario {
+  const { robots, plan, heal } = scenario;
+  const scaled = (ms: unknown): number => Math.round(Number(ms) * 2 ** (3 * random() - 2));
+  const rules = plan.rules.flatMap((rule) => {
+    if (random() < 0.2) return [];
+    if (heal === false || random() < 0.3) return [rule];
+    const { afterMs: _, untilMs: __, ...untimed } = rule;
+    const fields = Object.entries(untimed).map(([name, value]) => [
+      name,
+      /^(every|down|for|delay)Ms$/.test(name) && random() < 0.5 ? scaled(value) : value,
+    ]);
+    return parseRule(Object.fromEntries(fields))[0] ?? rule;
+  });
+  const variant = { ...scenario, plan: { ...plan, rules } };
+  return random() < 0.5
+    ? withRobots(variant, Math.max(1, robots - 1 - randomBelow(random, 2)))
+    : variant;
 }
 
 function tickName({ robot, tick }: SkippedTick): string {

@@ -1,6 +1,6 @@
 /**
  * Turns the steps of a run into the lines of its trace. It omits the ticks and rounds in which nothing
- * happened, and remembers the robots' reports for the end of a failure.
+ * happened, and lists every robot's report at the end of a failure.
  *
  * @module
  */
@@ -10,36 +10,57 @@ import { robotName } from "../../lib/ids.ts";
 import type { SimulationStep } from "../simulator/step.ts";
 import { formatJson, narrate } from "./narrate.ts";
 
+/** The steps with which a tick can show that it has done something. */
+const TICK_EFFECTS = new Set(["sent", "persisted", "converged", "done"]);
+
 export class TraceText {
   readonly #plan: FaultPlan;
   /** The latest report of each robot that has started, or else its state in words. */
   readonly #states = new Map<number, string>();
-  /** A tick or a round, which is shown only if the next step follows from it. */
-  #held: Extract<SimulationStep, { kind: "ticked" | "observed" }> | undefined;
+  /** The previous step if it was a tick, which is shown only before its effect. */
+  #tick: Extract<SimulationStep, { kind: "ticked" }> | undefined;
+  /** The changes of the current round. If it has a violation, the final list replaces its reports. */
+  #roundSteps: SimulationStep[] = [];
   #round: number | undefined;
   #values = listObserved({});
-  #reportsAtViolation: string[] | undefined;
+  #finalReports: string[] | undefined;
 
   constructor(plan: FaultPlan) {
     this.#plan = plan;
   }
 
-  /** Every robot's report at the first violation. It is empty without one, or without an observer. */
-  get reportsAtViolation(): readonly string[] {
-    return this.#reportsAtViolation ?? [];
+  /** Returns the lines that are complete after this step. */
+  add(step: SimulationStep): string[] {
+    const tick = this.#tick;
+    this.#tick = step.kind === "ticked" ? step : undefined;
+    this.#remember(step);
+    if (step.kind === "ticked" || isPlainStart(step)) return [];
+    if (step.kind === "reported" || step.kind === "observed") {
+      const lines = this.#roundSteps.at(-1)?.atMs === step.atMs ? [] : this.flush();
+      if (step.kind === "reported" || this.#hasChanged(step.values)) this.#roundSteps.push(step);
+      return lines;
+    }
+    if (step.kind === "violated" && this.#roundSteps.at(-1)?.atMs === step.atMs)
+      this.#roundSteps = this.#roundSteps.filter(({ kind }) => kind !== "reported");
+    const isEffect =
+      tick?.atMs === step.atMs &&
+      (step.kind === "violated" ||
+        (TICK_EFFECTS.has(step.kind) && "robot" in step && step.robot === tick.robot));
+    return [...this.flush(), ...this.#narrate(isEffect ? [tick, step] : [step])];
   }
 
-  /** Returns the lines that a step adds. */
-  add(step: SimulationStep): string[] {
-    const held = this.#held;
-    this.#held = undefined;
-    this.#remember(step);
-    if (step.kind === "ticked" || (step.kind === "observed" && !this.#hasChanged(step.values))) {
-      this.#held = step;
-      return [];
-    }
-    const steps = held?.atMs === step.atMs && followsFrom(step, held) ? [held, step] : [step];
-    return steps.map((each) => narrate(each, this.#plan));
+  /** Returns the lines that are being held back. Call it after the last step. */
+  flush(): string[] {
+    return this.#narrate(this.#roundSteps.splice(0));
+  }
+
+  /** Every robot's report at the first violation. It is empty without one, or without an observer. */
+  get finalReports(): readonly string[] {
+    return this.#finalReports ?? [];
+  }
+
+  #narrate(steps: readonly SimulationStep[]): string[] {
+    return steps.map((step) => narrate(step, this.#plan));
   }
 
   #hasChanged(values: Readonly<Record<string, number>>): boolean {
@@ -53,7 +74,7 @@ export class TraceText {
     if (step.kind === "generation-ended") this.#states.set(step.robot, "is down");
     if (step.kind === "generation-started") this.#states.set(step.robot, "has not reported yet");
     if (step.kind !== "violated" || this.#round === undefined) return;
-    this.#reportsAtViolation ??= [
+    this.#finalReports ??= [
       `\nthe reports in round ${this.#round}:`,
       ...[...this.#states]
         .sort(([a], [b]) => a - b)
@@ -62,15 +83,9 @@ export class TraceText {
   }
 }
 
-/** The steps that a tick can start with. */
-const TICK_EFFECTS = new Set(["sent", "persisted", "converged", "done"]);
-
-function followsFrom(step: SimulationStep, cause: SimulationStep): boolean {
-  if (step.kind === "violated") return true;
+/** Checks for a start at time zero without words, about which the robot's first report says more. */
+function isPlainStart(step: SimulationStep): boolean {
   return (
-    cause.kind === "ticked" &&
-    TICK_EFFECTS.has(step.kind) &&
-    "robot" in step &&
-    step.robot === cause.robot
+    step.kind === "generation-started" && step.atMs === 0 && !step.knows && step.generation === 1
   );
 }

@@ -132,7 +132,7 @@ export function swarmScenario(
     plan.rules.splice(base.plan.rules.length + crashStop, 1);
   const scenario = prolonged({ ...base, ...settings, protocol, seed, plan }, lateRounds);
   const keepsDurableState =
-    protocol.sha256 !== undefined &&
+    !isAntiEntropy(protocol) &&
     kinds.includes("crash-amnesia") &&
     !base.plan.rules.some(({ kind }) => kind === "crash-amnesia");
   return {

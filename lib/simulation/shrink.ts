@@ -31,7 +31,11 @@ export interface Shrinker<S> {
   /** Generates candidates, given a getter for the smallest failure so far. */
   readonly trials: (best: () => FailingScenario<S>) => Trials<S>;
   /** Returns whether to keep a candidate that fails the same checker. @default always */
-  readonly accepts?: (candidate: FailingScenario<S>, original: FailingScenario<S>) => boolean;
+  readonly accepts?: (
+    candidate: FailingScenario<S>,
+    original: FailingScenario<S>,
+    best: FailingScenario<S>,
+  ) => boolean;
 }
 
 /**
@@ -61,6 +65,7 @@ export function* shrink<S extends Scenario>(
     outcome,
   };
   const search = searchSmaller(original, trials, { attemptsMax, ...limits });
+  let best: FailingScenario<S> = original;
   let next = search.next();
   while (next.done !== true) {
     const result = yield next.value;
@@ -73,7 +78,9 @@ export function* shrink<S extends Scenario>(
       trace: result.traceHash,
       outcome: result,
     };
-    next = search.next(failing && accepts(failing, original) ? failing : undefined);
+    const smaller = failing && accepts(failing, original, best) ? failing : undefined;
+    best = smaller ?? best;
+    next = search.next(smaller);
   }
   const shrunk = next.value;
   if (!repeatsResult || shrunk.outcome === outcome) return shrunk;
