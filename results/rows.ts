@@ -7,6 +7,7 @@ import { formatThousands, percent, pluralize } from "../lib/format.ts";
 import { countAimedFaults, describeAimedFaults } from "../lib/gossip/aimed_faults.ts";
 import { describeDeliveries, describeStream } from "../lib/gossip/deliveries.ts";
 import {
+  describeBusiest,
   describeCosts,
   describeCoverage,
   describeDieOut,
@@ -43,7 +44,10 @@ export function summaryRows(run: RunFacts, verdict: RunVerdict, sweep?: GossipTa
     sweep?.totals ?? result;
   if (!setup || !totals) return [];
   const { measurements, deliveries, observation, hasStopped } = totals;
-  const costs = !measurements && !deliveries && observation?.totals;
+  const costs = !measurements && (deliveries ?? observation)?.totals;
+  const gossip = { ...setup.protocol, hasStopped };
+  // The other costs of a stream omit its warm-up.
+  const period = (deliveries ? " in the whole run" : "") + (sweep ? " on average" : "");
   const inRuns = (reading: Reading): string => (sweep ? describeShare(reading, sweep) : "");
   // An inconclusive run leads with its cause, but may still have measured something.
   const isTentative = verdict.status === "inconclusive" && !isDamaged(verdict);
@@ -75,8 +79,14 @@ export function summaryRows(run: RunFacts, verdict: RunVerdict, sweep?: GossipTa
         "the run ended with a robot that lacked words",
     ],
     ["coverage", measurements && describeCoverage(measurements, setup.robots, inRuns)],
-    ["per robot", measurements && describeCosts(measurements, { ...setup.protocol, hasStopped })],
-    ["per robot", costs && describeObservedCosts(costs) + (sweep ? " on average" : "")],
+    ["per robot", measurements && describeCosts(measurements, gossip)],
+    [
+      "busiest",
+      measurements?.end.busiestRobotMessages &&
+        describeCosts(measurements, gossip, describeBusiest),
+    ],
+    ["per robot", costs && describeObservedCosts(costs) + period],
+    ["busiest", costs && costs.busiestRobotMessages && describeBusiest(costs) + period],
     [
       "messages",
       [

@@ -29,6 +29,8 @@ const MEASURES = {
     ]),
   ) as Record<SnakeCase<CostName>, { label: string; kind: "cost" }>),
   traffic: { label: "traffic (messages with words, per robot)", kind: "cost" },
+  busiest_robot_messages: { label: "messages of the busiest robot", kind: "cost" },
+  busiest_robot_bytes: { label: "bytes of the busiest robot", kind: "cost" },
   residue: {
     label: "residue (fraction of survivors that never had the secret)",
     kind: "reliability",
@@ -77,6 +79,8 @@ export const TOTAL_NAMES: readonly MeasureName[] = [
   "time_ms",
   "messages_per_robot",
   "bytes_per_robot",
+  "busiest_robot_messages",
+  "busiest_robot_bytes",
 ];
 
 type SnakeCase<Name> = Name extends `${infer First}${infer Rest}`

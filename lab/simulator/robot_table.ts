@@ -19,17 +19,24 @@ export const COLUMN = {
   isIdle: 4,
   /** 1 once the protocol has sent a message. */
   hasSent: 5,
+  /** Bytes sent, across restarts. This is a float, so it starts at an even offset and takes two columns. */
+  sentBytes: 6,
+  /** Messages sent, across restarts. */
+  sentMessages: 8,
 } as const;
 
-export const COLUMN_COUNT = Object.keys(COLUMN).length;
+export const COLUMN_COUNT: number = Math.max(...Object.values(COLUMN)) + 1;
 
 export class RobotTable {
   readonly integers: Int32Array;
-  /** Length of a row in 32-bit integers. */
+  /** The same memory, as floats. */
+  readonly floats: Float64Array;
+  /** Length of a row in 32-bit integers. It is even, because floats need 8-byte alignment. */
   readonly width: number;
 
-  constructor(robots: number, width = COLUMN_COUNT) {
+  constructor(robots: number, width = 2 * Math.ceil(COLUMN_COUNT / 2)) {
     this.integers = new Int32Array(robots * width);
+    this.floats = new Float64Array(this.integers.buffer);
     this.width = width;
   }
 

@@ -37,7 +37,9 @@ export const RESERVED_NAMES: ReadonlySet<string> = new Set([
   ...listSettings().map(settingColumn),
   ..."mode status run_verdict cut_off overload survivors directory command".split(" "),
   ..."uploads_dropped uploads_backlog uploads_saturated declared_sizes".split(" "),
-  ..."rounds messages_per_robot bytes_per_robot".split(" "),
+  ..."rounds messages_per_robot bytes_per_robot busiest_robot_messages busiest_robot_bytes".split(
+    " ",
+  ),
 ]);
 
 /** The further columns of a run whose words exist at time zero, and those of a stream. */

@@ -62,6 +62,8 @@ export function recount(
     bytes_per_robot: perSurvivor(costs?.bytes),
     redundant_words_per_robot: perSurvivor(costs?.redundant),
     traffic: perSurvivor(costs?.payloads),
+    busiest_robot_messages: costs?.messagesMax,
+    busiest_robot_bytes: costs?.bytesMax,
     residue: ifFinished(1 - everComplete.size / survivors.size),
     delivered: ifFinished(deliveries / words / survivors.size),
     reached_all: ifFinished(Number(everComplete.size === survivors.size)),
@@ -87,6 +89,8 @@ export function recountObserved(trace: string, robots: number): Record<string, s
     time_ms: last.atMs,
     messages_per_robot: perSurvivor(totals.messages),
     bytes_per_robot: perSurvivor(totals.bytes),
+    busiest_robot_messages: totals.messagesMax,
+    busiest_robot_bytes: totals.bytesMax,
   };
 }
 
@@ -241,6 +245,8 @@ function replay(steps: readonly Step[], words: number) {
   const complete = new Set<number>();
   const everComplete = new Set<number>();
   const totals = { ticks: 0, messages: 0, bytes: 0, payloads: 0, redundant: 0 };
+  const messagesOf = new Map<number, number>();
+  const bytesOf = new Map<number, number>();
   const learn = (robot: number, indexes: readonly number[]): void => {
     for (const map of [known, everKnown])
       map.set(robot, new Set([...(map.get(robot) ?? []), ...indexes]));
@@ -257,6 +263,8 @@ function replay(steps: readonly Step[], words: number) {
     } else if (kind === "sent") {
       totals.messages += 1;
       totals.bytes += bytes!;
+      messagesOf.set(robot, (messagesOf.get(robot) ?? 0) + 1);
+      bytesOf.set(robot, (bytesOf.get(robot) ?? 0) + bytes!);
       totals.payloads += Number(update.length > 0);
     } else if (kind === "received") {
       totals.redundant += update.filter((word) => known.get(robot)!.has(word)).length;
@@ -267,7 +275,9 @@ function replay(steps: readonly Step[], words: number) {
     Map.groupBy(steps, ({ atMs }) => roundUp(atMs)),
     ([timeMs, group]) => {
       for (const step of group) apply(step);
-      return { ...totals, timeMs, holders: complete.size };
+      const messagesMax = Math.max(0, ...messagesOf.values());
+      const bytesMax = Math.max(0, ...bytesOf.values());
+      return { ...totals, messagesMax, bytesMax, timeMs, holders: complete.size };
     },
   );
   return { history, everKnown, everComplete };
