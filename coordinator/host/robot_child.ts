@@ -163,8 +163,10 @@ export class RobotChild {
   /** Pauses the process (SIGSTOP) for `forMs` or until {@linkcode resume} is called. */
   pause(forMs: number): void {
     if (this.#pause !== undefined || this.pid === 0) return;
-    const timer = setTimeout(() => this.resume(), forMs);
-    this.#pause = { timer, end: pauseUntilClosed(this.pid) };
+    this.#pause = {
+      end: pauseUntilClosed(this.pid),
+      timer: setTimeout(() => this.resume(), forMs),
+    };
   }
 
   /** Resumes the process (SIGCONT). */

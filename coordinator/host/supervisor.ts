@@ -171,8 +171,7 @@ export class RobotSupervisor {
       this.warn("pause-unsupported", cannotPauseMessage(this.#options.name));
       return true;
     }
-    if (isMember) child.forward(control);
-    else this.#signal(record, child, control);
+    this.#perform(record, child, control);
     // The process of a group reports the rules that hit its members. A user's command has no rule.
     const event = { kind: "faulted", robot, generation: child.generation } as const;
     if (reason !== undefined && !isMember) void this.report({ ...event, reason });
@@ -201,24 +200,21 @@ export class RobotSupervisor {
     const isStopped = child?.isPaused && (isMember || command === "pause");
     const hits =
       child?.hasJoined === true && !(child.isKilled || isGone || isStopped || cannotPause);
-    if (hits && isMember) child.forward(control);
-    else {
-      if (hits) this.#signal(record, child, control);
-      const outcome = { ...orderOutcome(control, hits), atMs: monotonicNowMs() };
-      const event = {
-        kind: "faulted",
-        robot,
-        generation: child?.generation ?? 0,
-        ...outcome,
-      } as const;
+    const event = { kind: "faulted", robot, ...orderOutcome(control, hits) } as const;
+    const confirm = (): void => {
+      const fields = { ...event, generation: child?.generation ?? 0, atMs: monotonicNowMs() };
       // The observer waits for this event, so an outage must not lose it.
-      outlastOutage(() => this.#append(event)).catch(this.#host.onError);
-    }
+      outlastOutage(() => this.#append(fields)).catch(this.#host.onError);
+    };
+    if (hits) this.#perform(record, child, control);
+    // SIGSTOP is sent in the next tick. The process of a group confirms for its members.
+    if (!hits || !isMember) process.nextTick(confirm);
     return true;
   }
 
-  #signal(record: HostedRobot<RobotChild>, child: RobotChild, control: ControlCommand): void {
+  #perform(record: HostedRobot<RobotChild>, child: RobotChild, control: ControlCommand): void {
     const { command, robot, forMs = 0, forget, order } = control;
+    if (robot !== record.robot) return child.forward(control);
     if (command === "pause") return child.pause(forMs);
     if (command === "resume") return child.resume();
     record.downMs = forMs;

@@ -71,7 +71,12 @@ export class AimedNemesis {
     if (forget && !(await this.#retry(() => this.#planned.deleteShare(robot)))) return;
     const command: ControlCommand = {
       command: kind === "pause" ? "pause" : "kill",
-      ...{ robot, forMs, forget, atMs, order: index + 1, reason: `aimed ${kind} of ${robot}` },
+      robot,
+      forMs,
+      forget,
+      atMs,
+      order: index + 1,
+      reason: `aimed ${kind} of ${robot}`,
     };
     if (!executeLocally(command)) {
       // A command that has timed out may still arrive, so it is sent only once.

@@ -15,6 +15,9 @@ import { membersOf } from "./robot_groups.ts";
 /** A command ends after this many characters, so that it does not hold up the polls. */
 const BATCH_CHARS = 256 * 1024;
 
+/** Long enough for the next try to time out, or for the messages that have waited to leave. */
+const STALL_MS = 5000;
+
 /** More writes than a process can make. With its generation, a write's number is a safe integer. */
 const WRITES_MAX = 2 ** 32;
 
@@ -45,7 +48,7 @@ export class PersistedStates {
   readonly #changed = new Set<RobotId>();
   #writes = 0;
   #stored: Promise<boolean> | undefined;
-  #writingSinceMs = Infinity;
+  #failedAtMs = -Infinity;
 
   constructor(attempt: Attempt, group: RobotId, generation: number) {
     this.#attempt = attempt;
@@ -61,9 +64,9 @@ export class PersistedStates {
     return this.#stored;
   }
 
-  /** How long the current write has been waiting for Redis. */
-  get waitMs(): number {
-    return Math.max(0, performance.now() - this.#writingSinceMs);
+  /** Whether an outage holds up the writes, or has just done so. */
+  get isStalled(): boolean {
+    return performance.now() - this.#failedAtMs < STALL_MS;
   }
 
   async load(): Promise<void> {
@@ -117,11 +120,12 @@ export class PersistedStates {
   async #write(number: number, pairs: readonly string[]): Promise<boolean> {
     const { persisted, generations } = this.#attempt.keys;
     const args = [this.#group, this.#generation, this.#generation * WRITES_MAX + number, ...pairs];
-    this.#writingSinceMs = performance.now();
     const reply = await outlastOutage(() =>
-      this.#attempt.eval(WRITE_SCRIPT, [persisted, generations], args).catch(ignoreAttemptOver),
+      this.#attempt.eval(WRITE_SCRIPT, [persisted, generations], args).catch((error: unknown) => {
+        this.#failedAtMs = performance.now();
+        ignoreAttemptOver(error);
+      }),
     );
-    this.#writingSinceMs = Infinity;
     return reply === 1;
   }
 }

@@ -1,7 +1,7 @@
 /** Tests the rule that marks a percentile which waits for the machine can have moved. */
 import { expect, test } from "vitest";
 
-import { describeLatePercentile, WaitHistogram } from "../../../lib/gossip/waits.ts";
+import { describeLatePercentile, TimerCounts, WaitHistogram } from "../../../lib/gossip/waits.ts";
 
 /** Returns `total` waits, of which `late` took `lateMs`, as a coordinator receives them. */
 function waitsOf(total: number, late: number, lateMs: number): WaitHistogram {
@@ -34,4 +34,16 @@ test.each([
   };
   const deliveries = { p50Ms: 100, p99Ms: 200, survivors: 20 };
   expect(String(describeLatePercentile(waits, deliveries, hopMs))).toMatch(text);
+});
+
+test.each([
+  ["a tenth of them", 1000, 100, 30, 20, undefined],
+  ["a few, in one short stall", 5, 5, 40, 20, undefined],
+  ["all, by a small part of their delay", 1000, 1000, 90, 1000, undefined],
+  ["all, by the precision of a timer", 1000, 1000, 2, 1, undefined],
+  ["a quarter of them", 1000, 250, 30, 20, "25% of the timers were late, by 30 ms on average"],
+])("judges late timers: %s", (_, total, late, lateMs, delayMs, expected) => {
+  const counts = new TimerCounts();
+  for (let i = 0; i < total; i++) counts.add(i < late ? lateMs : 0, delayMs);
+  expect(counts.describeLateness()).toBe(expected);
 });
