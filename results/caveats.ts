@@ -120,6 +120,15 @@ export const CAVEATS = {
     level: "inconclusive",
     find: (run, option) => isPromiseDue(run) && findUncheckedPromise(run, option),
   },
+  "unused-weights": {
+    level: "note",
+    isShared: true,
+    find: ({ setup }, option) =>
+      setup?.topology?.hasUnusedWeights && [
+        "the edge list's weight column is unused",
+        `to read it as milliseconds of latency, set ${option.latency} to edges`,
+      ],
+  },
   "promise-unchecked": {
     level: "note",
     find: (run, option) => !isPromiseDue(run) && findUncheckedPromise(run, option),

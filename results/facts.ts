@@ -26,7 +26,11 @@ export interface RunSetup {
   readonly stream?: WordStream | undefined;
   readonly network?: NetworkSettings | undefined;
   readonly topology?:
-    | { readonly name: string; readonly edgeCount?: number | undefined }
+    | {
+        readonly name: string;
+        readonly edgeCount?: number | undefined;
+        readonly hasUnusedWeights?: true | undefined;
+      }
     | undefined;
   /** False if simulated faults never end. `faultsMs` is then the time limit. */
   readonly heal?: boolean;

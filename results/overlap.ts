@@ -7,7 +7,7 @@
 import { FaultInjector } from "../lib/faults/fault_injector.ts";
 import type { RuleKind } from "../lib/faults/plan.ts";
 import { formatDuration } from "../lib/format.ts";
-import { linkLatency, transmissionMs } from "../lib/gossip/network.ts";
+import { bandwidthOf, linkLatency, transmissionMs } from "../lib/gossip/network.ts";
 import { robotName } from "../lib/ids.ts";
 import { randomBelow, seededRandom } from "../lib/random.ts";
 import { encodedBytesOf } from "../robots/secret/flow_control.ts";
@@ -50,13 +50,16 @@ export function describeOverlap(run: RunSetup): string | undefined {
   // A push carries all hot words, and each word stays hot for at least k rounds.
   const wordCount = stream ? Math.min(words, Math.ceil((k * gossipMs) / stream.everyMs)) : words;
   const pushBytes = encodedBytesOf({ wordCount, bytes: wordCount * wordBytes });
-  const uploadMs = transmissionMs(fanout * pushBytes, mbitPerSec);
   let lateCount = 0;
   for (let sample = 0; sample < SAMPLE_COUNT; sample++) {
     const from = randomBelow(random, robots);
     const to = (from + 1 + randomBelow(random, robots - 1)) % robots;
     // Each sample has a network of its own, so that the few links of a small run do not decide for all seeds.
-    const latencyMs = linkLatency(latency, String(sample), robots);
+    const latencyMs =
+      "sampleMs" in latency
+        ? () => latency.sampleMs[sample % latency.sampleMs.length]!
+        : linkLatency(latency, String(sample), robots);
+    const uploadMs = transmissionMs(fanout * pushBytes, bandwidthOf(mbitPerSec, from, robots));
     const roundTripMs =
       latencyMs(from, to) + delayMs(from, to) + latencyMs(to, from) + delayMs(to, from);
     if (uploadMs + roundTripMs >= gossipMs) lateCount += 1;

@@ -16,6 +16,7 @@ import { formatTopology } from "../lib/gossip/topology.ts";
 import {
   durationOrRange,
   plainSettings,
+  bandwidthSetting,
   settingArguments,
   type SettingValues,
   protocolSettings,
@@ -42,7 +43,7 @@ export function simCommandOf(
     ...protocolSettings(protocol),
     topology: topology && formatTopology(topology),
     latency: network?.latency && latencyArgument(network.latency),
-    mbitPerSec: network?.mbitPerSec,
+    mbitPerSec: bandwidthSetting(network?.mbitPerSec),
     // Groups affect only the choice of peers in anti-entropy on the complete graph.
     robotsPerProcess: isAntiEntropy(protocol) && !topology ? config.robotsPerProcess : undefined,
     words: secret.wordCount,

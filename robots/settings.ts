@@ -22,8 +22,12 @@ import {
 import { ROBOTS_PER_PROCESS_MAX } from "../lib/robot_list.ts";
 import { CHUNK_BYTES_MAX, WORDS_MAX } from "./secret/split.ts";
 import {
+  type Bandwidth,
   BANDWIDTH_RANGE,
   bandwidthArgument,
+  BANDWIDTHS_MAX,
+  isBandwidth,
+  parseBandwidths,
   DEFAULT_LATENCY,
   latencyArgument,
   SYNCHRONOUS_LATENCY,
@@ -314,7 +318,7 @@ export const SETTINGS = {
     flag: "--latency",
     group: "Network",
     description:
-      "one-way latency: a value such as 50ms, a range such as 20ms..80ms from which each link gets a fixed value, or a CSV matrix between regions",
+      "one-way latency: a value such as 50ms, a range such as 20ms..80ms from which each link gets a fixed value, a CSV matrix between regions, or edges for the weights of the edge list, in milliseconds",
     type: "latency",
     defaultText: latencyArgument(DEFAULT_LATENCY),
     real: { defaultText: "none added" },
@@ -323,7 +327,8 @@ export const SETTINGS = {
   mbitPerSec: {
     flag: "--bandwidth",
     group: "Network",
-    description: "limit of each robot's upload per second, such as 500kbit, 20Mbit or 1Gbit",
+    description:
+      "limit of each robot's upload per second, such as 500kbit, 20Mbit or 1Gbit; 1Gbit+50Mbit gives equal blocks of robots their own limits",
     type: "bandwidth",
     defaultText: "unlimited",
     acceptsNone: true,
@@ -456,8 +461,8 @@ type ValueOf<Name extends SettingName> = {
   /** Several fault plans add up. */
   file: Name extends "faults" ? string | readonly string[] : string;
   latency: string;
-  /** In Mbit/s. */
-  bandwidth: number;
+  /** In Mbit/s, or a text such as `1Gbit+50Mbit` for equal blocks of robots. */
+  bandwidth: number | `${string}+${string}`;
 }[(typeof SETTINGS)[Name]["type"]];
 
 export type NamedSetting = Setting & { readonly name: SettingName };
@@ -527,8 +532,8 @@ export function requirementOf(
       return ["a number from 0 to 1", (value) => isBetween(value, 0, 1)];
     case "bandwidth":
       return [
-        `a number from ${BANDWIDTH_RANGE.join(" to ")}`,
-        (value) => isBetween(value, ...BANDWIDTH_RANGE),
+        `a number from ${BANDWIDTH_RANGE.join(" to ")}, or up to ${BANDWIDTHS_MAX} rates such as "1Gbit+50Mbit"`,
+        (value) => isBandwidth(typeof value === "string" ? parseBandwidths(value) : [value]),
       ];
     case "choice":
       return [
@@ -571,7 +576,8 @@ export function settingColumn({ flag, type }: Setting): string {
 /** Formats a value as it is typed on the command line, or several fault plans as their sum. */
 export function formatSetting(name: SettingName, value: SettingValues[SettingName]): string {
   if (value === undefined) return "none";
-  if (SETTINGS[name].type === "bandwidth") return bandwidthArgument(Number(value));
+  if (SETTINGS[name].type === "bandwidth" && typeof value === "number")
+    return bandwidthArgument(value);
   const isDuration = SETTINGS[name].type === "duration" && typeof value === "number";
   return isDuration ? durationArgument(value) : [value].flat().join(" + ");
 }
@@ -579,6 +585,11 @@ export function formatSetting(name: SettingName, value: SettingValues[SettingNam
 /** Returns the value of a setting that accepts a range: a number if both bounds are equal. */
 export function durationOrRange(minMs: number, maxMs: number): number | `${string}..${string}` {
   return minMs === maxMs ? minMs : `${durationArgument(minMs)}..${durationArgument(maxMs)}`;
+}
+
+/** Returns the value of the setting `mbitPerSec`. */
+export function bandwidthSetting(rates: Bandwidth | undefined): SettingValues["mbitPerSec"] {
+  return typeof rates === "object" ? (bandwidthArgument(rates) as `${string}+${string}`) : rates;
 }
 
 /** Reverses {@linkcode durationOrRange}. Returns `undefined` for a malformed or descending range. */

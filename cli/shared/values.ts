@@ -8,7 +8,13 @@ import { InvalidArgumentError, Option } from "commander";
 import { durationArgument, parseDuration, DAY_MS } from "../../lib/format.ts";
 import { isNodeId, type RobotId } from "../../lib/ids.ts";
 import { isRunName, type RunName } from "../../robots/redis/keys.ts";
-import { BANDWIDTH_RANGE, bandwidthArgument, parseBandwidth } from "../../lib/gossip/network.ts";
+import {
+  BANDWIDTH_RANGE,
+  bandwidthArgument,
+  BANDWIDTHS_MAX,
+  isBandwidth,
+  parseBandwidths,
+} from "../../lib/gossip/network.ts";
 
 const DECIMAL = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
 
@@ -31,13 +37,17 @@ export function numberInRange(min: number, max: number): (text: string) => numbe
 /** Parses a fraction from 0 to 1. */
 export const rate = numberInRange(0, 1);
 
-/** Converts a bandwidth such as `20Mbit` to Mbit/s. */
-export function bandwidth(text: string): number {
-  const mbitPerSec = parseBandwidth(text);
-  if (mbitPerSec === undefined)
-    throw new InvalidArgumentError("Expected bits per second, such as 500kbit, 20Mbit or 1Gbit.");
+/** Converts a bandwidth such as `20Mbit` to Mbit/s. Several, as in `1Gbit+50Mbit`, remain a text. */
+export function bandwidth(text: string): number | string {
+  const rates = parseBandwidths(text);
+  if (rates.includes(NaN))
+    throw new InvalidArgumentError(
+      "Expected bits per second, such as 500kbit, 20Mbit or 1Gbit+50Mbit.",
+    );
+  if (rates.length > BANDWIDTHS_MAX)
+    throw new InvalidArgumentError(`Expected at most ${BANDWIDTHS_MAX} rates.`);
   const [min, max] = BANDWIDTH_RANGE;
-  if (mbitPerSec >= min && mbitPerSec <= max) return mbitPerSec;
+  if (isBandwidth(rates)) return rates.length > 1 ? bandwidthArgument(rates) : rates[0]!;
   throw new InvalidArgumentError(
     `Expected a bandwidth from ${bandwidthArgument(min)} to ${bandwidthArgument(max)}.`,
   );

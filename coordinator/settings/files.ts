@@ -71,18 +71,23 @@ export function readLatencyMatrix(path: string): Latency {
     throw new InvalidValueError(
       process.env["HEARSAY_COMPOSE_PROJECT"] !== undefined && /\.csv$|\//i.test(path)
         ? "the container has no such file; Compose mounts the file in HEARSAY_LATENCY_FILE"
-        : "no such file, and not a value such as 50ms or a range such as 20ms..80ms",
+        : "no such file, and not a value such as 50ms, a range such as 20ms..80ms, or edges",
     );
   }
   return parseLatencyMatrix(readText(path, "latency matrix", MATRIX_BYTES_MAX), path);
 }
 
 /** Reads an edge list, which may be compressed, as SNAP's downloads are. */
-export function readEdgeList(path: string, given: ParameterValues): EdgeList {
+export function readEdgeList(
+  path: string,
+  given: ParameterValues,
+  hasLatencies: boolean,
+): EdgeList {
   const file = existing(path, TOPOLOGY_NAMES);
   return parseEdgeList(
     readText(file, "edge list", EDGE_LIST_BYTES_MAX, { mayBeGzip: true }),
     given,
+    hasLatencies,
   );
 }
 

@@ -57,7 +57,13 @@ import {
 import type { RunOptions } from "../options.ts";
 import { addPlans, rulesOf } from "./faults.ts";
 import { readEdgeList, readLatencyMatrix, readProtocol, readSecret } from "./files.ts";
-import { parseLatencyRange } from "../../lib/gossip/network.ts";
+import {
+  FROM_EDGES,
+  type NetworkSettings,
+  parseBandwidths,
+  parseLatencyRange,
+  summarizeLatencies,
+} from "../../lib/gossip/network.ts";
 import { ownCommand } from "../../lib/platform/own_command.ts";
 
 /** The settings that stand for a parameter of the protocol. */
@@ -143,7 +149,7 @@ export function resolveSettings(
     ...graph,
     ...secret,
     ...(stream && { stream }),
-    ...networkOf(input),
+    ...networkOf(input, { ...gossip, ...graph }),
     copies,
     inboxMax,
     faults,
@@ -382,18 +388,32 @@ function graphOf(
   }
   if (text === SETTINGS.topology.default) return { robots };
   if (name === SETTINGS.topology.default) throw new InvalidValueError("it has no parameters");
-  const { size, edges } = readEdgeList(name, given);
+  const { size, ...list } = readEdgeList(name, given, settings.latency === FROM_EDGES);
   if (settings.robots !== undefined && robots !== size)
     throw new InvalidValueError(`it has ${size} nodes, but ${names.robots} is ${robots}`);
-  return { robots: size, topology: { name: "file", file: text, edges } };
+  return { robots: size, topology: { name: "file", file: text, ...list } };
 }
 
-function networkOf({ given, names }: UserInput): Pick<RunOptions, "network"> {
-  const { latency: text, mbitPerSec } = given;
-  if (text === undefined) return mbitPerSec === undefined ? {} : { network: { mbitPerSec } };
-  const latency = refuseInvalid(
-    `${names.latency} ${text}`,
-    () => parseLatencyRange(text) ?? readLatencyMatrix(text),
-  );
-  return { network: { latency, ...(mbitPerSec && { mbitPerSec }) } };
+function networkOf(
+  { given, names }: UserInput,
+  { robots, topology, protocol }: Pick<RunOptions, "robots" | "topology" | "protocol">,
+): Pick<RunOptions, "network"> {
+  const { latency: text, mbitPerSec: rate = [] } = given;
+  const rates = typeof rate === "string" ? parseBandwidths(rate) : [rate].flat();
+  checkAtMost(`the number of rates in ${names.mbitPerSec}`, rates.length, "robots", robots);
+  const bandwidth: NetworkSettings | undefined = rates[0]
+    ? { mbitPerSec: rates[1] ? rates : rates[0] }
+    : undefined;
+  if (text === undefined) return { ...(bandwidth && { network: bandwidth }) };
+  const latency = refuseInvalid(`${names.latency} ${text}`, () => {
+    if (text !== FROM_EDGES) return parseLatencyRange(text) ?? readLatencyMatrix(text);
+    if (topology?.name !== "file")
+      throw new InvalidValueError(`it needs ${names.topology} with the file of an edge list`);
+    if (protocol.isOverlay)
+      throw new InvalidValueError(
+        `the protocol ${protocol.name} builds an overlay, whose links have no weights; use a range or a matrix`,
+      );
+    return summarizeLatencies(topology.latenciesMs!);
+  });
+  return { network: { latency, ...bandwidth } };
 }

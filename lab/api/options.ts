@@ -36,7 +36,7 @@ export interface LabSettings extends Omit<
   readonly protocol?: string | URL | undefined;
   /** A generated graph, such as `tree:children=3`, or the file of an edge list. */
   readonly topology?: string | URL | undefined;
-  /** A value such as `50ms`, a range such as `20ms..80ms` for the links, or the file of a matrix. */
+  /** A value such as `50ms`, a range such as `20ms..80ms` for the links, the file of a matrix, or `edges`. */
   readonly latency?: string | URL | undefined;
   /** A fault plan or its file. Settings such as `loss` add to it. */
   readonly faults?: FaultPlan | string | URL | undefined;
@@ -126,8 +126,8 @@ export function toSettingValue(name: SettingName, value: unknown): unknown {
     throw new InvalidTypeError(
       `protocol must be a name, a path or a file URL, because each robot loads the file for itself; instead of importing it, pass new URL("./my_protocol.ts", import.meta.url)`,
     );
-  const isRange = setting.acceptsRange && typeof given === "string";
-  const type = isRange ? "string" : VALUE_TYPES[setting.type];
+  const isText = (setting.acceptsRange || name === "mbitPerSec") && typeof given === "string";
+  const type = isText ? "string" : VALUE_TYPES[setting.type];
   return checkValue(name, given, [type, ...requirementOf(setting)]);
 }
 

@@ -69,7 +69,9 @@ export function batchKeys(
       .map(String)
       .sort();
     const keyFor = (codeHash: string): string => {
-      const text = JSON.stringify([[codeHash, targetCoverage], series, sorted, placement]);
+      const inputs = [[codeHash, targetCoverage], series, sorted, placement];
+      // The flag changes no run, and older code did not set it.
+      const text = JSON.stringify(inputs).replace(',"hasUnusedWeights":true', "");
       return hash("sha256", text).slice(0, 16);
     };
     return { key: keyFor(ownHash), keyFor };

@@ -17,7 +17,13 @@ import {
 import { planSchema } from "../../lib/simulation/replay_file.ts";
 import { VIRTUAL_MS_MAX } from "../../lib/simulation/scenario.ts";
 import { timeMs, COMMON_FIELDS } from "../../lib/simulation/scenario_replay.ts";
-import { BANDWIDTH_RANGE, LATENCY_MS_MAX, REGIONS_MAX } from "../../lib/gossip/network.ts";
+import {
+  type Bandwidth,
+  BANDWIDTH_RANGE,
+  isBandwidth,
+  LATENCY_MS_MAX,
+  REGIONS_MAX,
+} from "../../lib/gossip/network.ts";
 
 /** Upper bound for counts; larger values make no practical difference. */
 const COUNT_MAX = 1_000_000;
@@ -52,6 +58,8 @@ const protocol = z.strictObject(
 
 const GENERATED_NAMES = Object.keys(TOPOLOGY_DEFAULTS) as GeneratedTopology["name"][];
 
+const latencyMs = z.number().min(0).max(LATENCY_MS_MAX);
+
 const topology = z.discriminatedUnion(
   "name",
   [
@@ -63,6 +71,8 @@ const topology = z.discriminatedUnion(
       name: z.literal("file"),
       file: z.string(),
       edges: z.array(integer(0, ROBOTS_MAX)).readonly(),
+      latenciesMs: z.array(latencyMs).readonly().optional(),
+      hasUnusedWeights: z.literal(true).optional(),
     }),
   ],
   {
@@ -71,10 +81,12 @@ const topology = z.discriminatedUnion(
   },
 );
 
-const latencyMs = z.number().min(0).max(LATENCY_MS_MAX);
-
 const latencyRange = z
-  .strictObject({ minMs: latencyMs, maxMs: latencyMs })
+  .strictObject({
+    minMs: latencyMs,
+    maxMs: latencyMs,
+    sampleMs: z.array(latencyMs).min(1).readonly().exactOptional(),
+  })
   .refine(({ minMs, maxMs }) => minMs <= maxMs, "a range whose minMs does not exceed its maxMs");
 
 const latencyMatrix = z
@@ -88,16 +100,12 @@ const latencyMatrix = z
     "a matrix with a row and a column for each region",
   );
 
-const BANDWIDTH = `a number from ${BANDWIDTH_RANGE.join(" to ")}`;
+const BANDWIDTH = `a number from ${BANDWIDTH_RANGE.join(" to ")}, or a list of them`;
 
 const network = z.strictObject(
   {
     latency: z.union([latencyRange, latencyMatrix], "a range or a matrix").optional(),
-    mbitPerSec: z
-      .number(BANDWIDTH)
-      .min(BANDWIDTH_RANGE[0], BANDWIDTH)
-      .max(BANDWIDTH_RANGE[1], BANDWIDTH)
-      .optional(),
+    mbitPerSec: z.custom<Bandwidth>(isBandwidth, BANDWIDTH).optional(),
   },
   "an object",
 );
@@ -155,4 +163,10 @@ export const robotScenario = z
     path: ["copies"],
     error: "at most the number of robots",
   })
+  .refine(
+    ({ network: { latency = {} } = {}, topology: list }) =>
+      !("sampleMs" in latency) ||
+      (list?.name === "file" && list.latenciesMs?.length === list.edges.length / 2),
+    { path: ["topology"], error: "an edge list with a latency for each edge" },
+  )
   .readonly();

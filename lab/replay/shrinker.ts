@@ -435,6 +435,7 @@ function contract(topology: FileTopology, robots: number, kept: number): FileTop
   const merged = new Graph(
     kept,
     topology.edges.map((robot) => nearest.get(robot)!),
+    topology.latenciesMs,
   );
-  return { ...topology, edges: merged.edges() };
+  return { ...topology, ...merged.toList() };
 }

@@ -17,6 +17,8 @@ import {
   quoteNumber,
 } from "../format.ts";
 import { KeyedRandom } from "../random.ts";
+import { rangeName } from "../robot_list.ts";
+import type { Graph } from "./topology.ts";
 
 /** The latency of simulated robots without `--latency`. */
 export const DEFAULT_LATENCY: LatencyRange = { minMs: 1, maxMs: 10 };
@@ -32,6 +34,15 @@ export const LATENCY_MS_MAX = 60_000;
 
 /** The limits of `--bandwidth` in Mbit/s: 100 bit/s and 1 Tbit/s. */
 export const BANDWIDTH_RANGE = [0.0001, 1_000_000] as const;
+
+/** Enough blocks to give one percent of the robots another bandwidth. */
+export const BANDWIDTHS_MAX = 100;
+
+/** The value of `--latency` that takes each link's latency from the edge list. */
+export const FROM_EDGES = "edges";
+
+/** Estimates from this many latencies are within about one percent. */
+const LATENCY_SAMPLES_MAX = 100;
 
 /** Every cloud has fewer regions. A matrix is stored in the configuration and in replay files. */
 export const REGIONS_MAX = 64;
@@ -82,14 +93,23 @@ export interface LatencyMatrix {
   readonly rowsMs: readonly (readonly number[])[];
 }
 
-export type Latency = LatencyRange | LatencyMatrix;
+/** A summary of the latencies in an edge list. They are too many to poll, and stay with the graph. */
+export interface EdgeLatency extends LatencyRange {
+  /** The latencies at evenly spaced ranks, for estimates. */
+  readonly sampleMs: readonly number[];
+}
+
+export type Latency = LatencyRange | LatencyMatrix | EdgeLatency;
+
+/** The Mbit/s of every robot, or those of equal blocks of robots. */
+export type Bandwidth = number | readonly number[];
 
 /** The values of `--latency` and `--bandwidth`. */
 export interface NetworkSettings {
   /** @default none for real robots; `hearsay sim` sets {@linkcode DEFAULT_LATENCY} */
   readonly latency?: Latency | undefined;
   /** The bandwidth of each robot's upload. @default unlimited */
-  readonly mbitPerSec?: number | undefined;
+  readonly mbitPerSec?: Bandwidth | undefined;
 }
 
 /** The signs that the survivors had more to send than their bandwidth allowed. */
@@ -133,18 +153,21 @@ interface UploadQueue<Message> {
  * ```
  */
 export class UploadQueues<Message> {
-  readonly #mbitPerSec: number;
+  readonly #mbitPerSec: Bandwidth;
+  readonly #robots: number;
   readonly #streamStartMs: number;
   readonly #streamMs: number;
   readonly #queues = new Map<number, UploadQueue<Message>>();
 
-  /** Times are in milliseconds since time zero. */
+  /** Times are in milliseconds since time zero, and robots are zero-based indexes. */
   constructor(
-    mbitPerSec: number,
+    mbitPerSec: Bandwidth,
     stream?: { readonly warmUpMs: number; readonly everyMs: number },
     wordCount = 0,
+    robots = 1,
   ) {
     this.#mbitPerSec = mbitPerSec;
+    this.#robots = robots;
     this.#streamStartMs = stream?.warmUpMs ?? 0;
     this.#streamMs = (stream?.everyMs ?? 0) * wordCount;
   }
@@ -170,7 +193,10 @@ export class UploadQueues<Message> {
       queue.bytes -= uploads.shift()!.bytes;
     if (uploads.length === UPLOAD_MESSAGES_MAX || queue.bytes + bytes > UPLOAD_BYTES_MAX)
       return undefined;
-    const durationMs = transmissionMs(sizeBytes, this.#mbitPerSec);
+    const durationMs = transmissionMs(
+      sizeBytes,
+      bandwidthOf(this.#mbitPerSec, robot, this.#robots),
+    );
     if (nowMs >= this.#streamStartMs && nowMs < this.#streamStartMs + this.#streamMs)
       queue.streamLoadMs += durationMs;
     const upload = {
@@ -205,6 +231,15 @@ export class UploadQueues<Message> {
   }
 }
 
+/** Returns a robot's Mbit/s. One without a number, whose index is -1, has those of r1. */
+export function bandwidthOf(
+  all: Bandwidth | undefined,
+  robot: number,
+  robots: number,
+): number | undefined {
+  return typeof all === "object" ? all[regionOf(Math.max(0, robot), robots, all.length)] : all;
+}
+
 /** Returns the time that an upload needs for a number of bytes, which is 0 without a limit. */
 export function transmissionMs(bytes: number, mbitPerSec = Infinity): number {
   return (8 * bytes) / (1000 * mbitPerSec);
@@ -231,6 +266,7 @@ export type LinkLatency = (from: number, to: number) => number;
  * stored, and the simulator and every real process agree on it.
  *
  * @param robots Number of robots that the run starts with.
+ * @param graph The run's graph, which has the latencies of an edge list.
  * @example
  * ```ts
  * import { linkLatency } from "./network.ts";
@@ -238,7 +274,13 @@ export type LinkLatency = (from: number, to: number) => number;
  * console.log(latencyMs(2, 5) === latencyMs(5, 2)); // true
  * ```
  */
-export function linkLatency(latency: Latency, seed: string, robots: number): LinkLatency {
+export function linkLatency(
+  latency: Latency,
+  seed: string,
+  robots: number,
+  graph?: Graph,
+): LinkLatency {
+  if ("sampleMs" in latency) return (from, to) => graph!.latencyMs(from, to);
   if ("rowsMs" in latency) {
     const { rowsMs } = latency;
     const { length } = latency.regions;
@@ -255,9 +297,19 @@ export function linkLatency(latency: Latency, seed: string, robots: number): Lin
   };
 }
 
-/** Checks whether a robot's number determines its latencies. */
-export function hasRegions(network: NetworkSettings | undefined): boolean {
-  return network?.latency !== undefined && "regions" in network.latency;
+export function summarizeLatencies(latenciesMs: readonly number[]): EdgeLatency {
+  const sorted = Float64Array.from(latenciesMs).sort();
+  const length = Math.min(sorted.length, LATENCY_SAMPLES_MAX);
+  const sampleMs = Array.from(
+    { length },
+    (_, i) => sorted[Math.floor(((i + 0.5) * sorted.length) / length)]!,
+  );
+  return { minMs: sorted[0]!, maxMs: sorted.at(-1)!, sampleMs };
+}
+
+/** Checks whether a robot's number puts it in a block with its own latencies or bandwidth. */
+export function hasRegions({ latency, mbitPerSec }: NetworkSettings = {}): boolean {
+  return (latency !== undefined && "regions" in latency) || typeof mbitPerSec === "object";
 }
 
 /** Returns the smallest and the largest latency that a message can have. */
@@ -269,14 +321,20 @@ export function latencyRangeOf(latency: Latency = { minMs: 0, maxMs: 0 }): Laten
 
 /** Returns the mean latency between two random robots, if the regions are equally large. */
 export function meanLatencyMs(latency: Latency): number {
-  const all = "minMs" in latency ? [latency.minMs, latency.maxMs] : latency.rowsMs.flat();
+  const all =
+    "rowsMs" in latency
+      ? latency.rowsMs.flat()
+      : "sampleMs" in latency
+        ? latency.sampleMs
+        : [latency.minMs, latency.maxMs];
   return all.reduce((sum, ms) => sum + ms) / all.length;
 }
 
 /** Returns the longest time from sending `bytes` to their arrival, if the upload queue is empty. */
 export function hopMsMax(network: NetworkSettings | undefined, bytes: number): number {
   const queuedBytes = Math.min(bytes, UPLOAD_BYTES_MAX);
-  return latencyRangeOf(network?.latency).maxMs + transmissionMs(queuedBytes, network?.mbitPerSec);
+  const slowest = Math.min(...[network?.mbitPerSec ?? []].flat());
+  return latencyRangeOf(network?.latency).maxMs + transmissionMs(queuedBytes, slowest);
 }
 
 /**
@@ -301,6 +359,7 @@ export function parseLatencyRange(text: string): LatencyRange | undefined {
 /** Formats a latency as it is typed on the command line. */
 export function latencyArgument(latency: Latency): string {
   if ("file" in latency) return latency.file;
+  if ("sampleMs" in latency) return FROM_EDGES;
   return [...new Set([latency.minMs, latency.maxMs])].map(durationArgument).join("..");
 }
 
@@ -312,8 +371,23 @@ export function parseBandwidth(text: string): number | undefined {
   return Number((Number(amount) * 1000 ** power).toPrecision(15));
 }
 
-/** Formats a bandwidth as it is typed on the command line: `20Mbit`. */
-export function bandwidthArgument(mbitPerSec: number): string {
+/** Parses `1Gbit+50Mbit`, in which a plus after `e` is an exponent's. A malformed block is NaN. */
+export function parseBandwidths(text: string): number[] {
+  return text.split(/(?<![eE])\+/).map((block) => parseBandwidth(block) ?? NaN);
+}
+
+/** Checks that a value is a {@linkcode Bandwidth} within the limits. */
+export function isBandwidth(value: unknown): value is Bandwidth {
+  const [min, max] = BANDWIDTH_RANGE;
+  const all = [value].flat();
+  const isValid = (each: unknown): boolean =>
+    typeof each === "number" && each >= min && each <= max;
+  return all.length > 0 && all.length <= BANDWIDTHS_MAX && all.every(isValid);
+}
+
+/** Formats a bandwidth as it is typed on the command line: `20Mbit` or `1Gbit+50Mbit`. */
+export function bandwidthArgument(mbitPerSec: Bandwidth): string {
+  if (typeof mbitPerSec === "object") return mbitPerSec.map(bandwidthArgument).join("+");
   const power = mbitPerSec < 1 ? -1 : mbitPerSec < 1000 ? 0 : 1;
   return `${Number((mbitPerSec / 1000 ** power).toPrecision(15))}${"kMG"[power + 1]}bit`;
 }
@@ -331,7 +405,7 @@ export function describeNetwork(
   return [
     latency ? describeLatency(latency, robots) : defaultLatency,
     mbitPerSec
-      ? `${bandwidthArgument(mbitPerSec).replace(/.bit/, " $&/s")} upload per robot`
+      ? describeBandwidth([mbitPerSec].flat().slice(0, robots), robots)
       : "unlimited bandwidth",
   ];
 }
@@ -355,8 +429,21 @@ export function describeCongestion(counts: UploadCounts | undefined): string | u
 
 const NUMBER = /^(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i;
 
+/** Describes blocks of robots: `upload of 1 Gbit/s for r1-r6 and 50 Mbit/s for r7-r8`. */
+function describeBandwidth(blocks: readonly number[], robots: number): string {
+  const rates = blocks.map((each) => bandwidthArgument(each).replace(/.bit/, " $&/s"));
+  const starts = [...rates.keys()].filter((block) => rates[block] !== rates[block - 1]);
+  if (starts.length === 1) return `${rates[0]} upload per robot`;
+  const before = (block = rates.length): number => Math.ceil((block * robots) / rates.length);
+  const phrases = starts.map(
+    (block, i) => `${rates[block]} for ${rangeName(before(block) + 1, before(starts[i + 1]))}`,
+  );
+  return `upload of ${phrases.join(" and ")}`;
+}
+
 /** Describes a latency: `latency 20 to 80 ms per link`. */
 function describeLatency(latency: Latency, robots: number): string {
+  if ("sampleMs" in latency) return `${describeRange(latency)} from the edge list`;
   if ("minMs" in latency)
     return describeRange(latency) + (latency.minMs < latency.maxMs ? " per link" : "");
   const { length } = latency.regions;

@@ -81,7 +81,7 @@ export function findLayout(table: Table, chosen: readonly string[]): EdgeLayout 
 }
 
 /** Returns a name in lower case, with single spaces between its words: `FromNodeId` is `from node id`. */
-function wordsOf(name: string): string {
+export function wordsOf(name: string): string {
   const words = name.normalize("NFKC").match(/\p{Lu}+(?!\p{Ll})|\p{Lu}?[^\P{L}\p{Lu}]+|\d+/gu);
   return (words ?? []).join(" ").toLowerCase();
 }

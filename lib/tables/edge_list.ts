@@ -6,15 +6,15 @@
 import { InvalidValueError } from "../errors.ts";
 import { formatList, formatThousands, quote } from "../format.ts";
 import { type ParameterValues, resolveParameters } from "../gossip/parameters.ts";
-import { Graph } from "../gossip/topology.ts";
+import { type FileTopology, Graph } from "../gossip/topology.ts";
 import { type EdgeLayout, findLayout, isNumeric } from "./edge_columns.ts";
+import { EdgeWeights, findWeights } from "./edge_weights.ts";
 import { isCounting, readTable, refuseRow, type Table, type TableRow } from "./table.ts";
 
-export interface EdgeList {
+/** A graph that has each edge once. */
+export interface EdgeList extends Omit<FileTopology, "name" | "file"> {
   /** Number of nodes. */
   readonly size: number;
-  /** Each edge once, as a pair of consecutive elements. */
-  readonly edges: number[];
 }
 
 interface LabeledEdges {
@@ -27,7 +27,7 @@ interface LabeledEdges {
 }
 
 /** docs/lab/network.md describes them. */
-const PARAMETER_DEFAULTS = { source: "", target: "", largest: false, exact: false };
+const PARAMETER_DEFAULTS = { source: "", target: "", weight: "", largest: false, exact: false };
 
 /** As many as a run can have robots. A `Map` holds only 16 million. */
 const NODES_MAX = 10_000_000;
@@ -51,13 +51,20 @@ const SKIP = "start it with #, or move it down if it is an edge";
 
 /**
  * Parses an edge list. Nodes are numbered from 0 in the order of their labels if all of them are
- * numbers, and otherwise in the order of appearance. Directions and attributes have no effect.
+ * numbers, and otherwise in the order of appearance. Directions have no effect.
  *
+ * @param hasLatencies Whether the weights are latencies, which every edge must then have.
  * @throws InvalidValueError if the table is malformed or ambiguous, or the graph is empty or
  *   disconnected.
  */
-export function parseEdgeList(text: string, given: ParameterValues = {}): EdgeList {
-  const { source, target, largest, exact } = resolveParameters(PARAMETER_DEFAULTS, given);
+export function parseEdgeList(
+  text: string,
+  given: ParameterValues = {},
+  hasLatencies = false,
+): EdgeList {
+  const { source, target, weight, largest, exact } = resolveParameters(PARAMETER_DEFAULTS, given);
+  if (weight && !hasLatencies)
+    throw new InvalidValueError("weight has no effect unless the latency is edges");
   const chosen = [source, target].filter(Boolean);
   if (chosen.length === 1 || chosen.includes("0") || (source && source === target))
     throw new InvalidValueError("source and target must be two columns, named or numbered from 1");
@@ -65,7 +72,8 @@ export function parseEdgeList(text: string, given: ParameterValues = {}): EdgeLi
   const content = text.startsWith("%%MatrixMarket") ? text.replace(/^\d/m, "# $&") : text;
   const table = readTable(content, (each) => rate(each, findLayout(each, chosen)));
   const layout = findLayout(table, chosen);
-  const edges = readEdges(table, layout, exact);
+  const weights = hasLatencies ? new EdgeWeights(layout, weight) : undefined;
+  const edges = readEdges(table, layout, exact, weights);
   const rows = table.head.filter(({ line }) => line >= layout.firstLine);
   const hashtag = findHashtag(text, table, edges.labels);
   if (hashtag)
@@ -77,7 +85,9 @@ export function parseEdgeList(text: string, given: ParameterValues = {}): EdgeLi
   const isGuess = rows.length > 0 && layout.header === undefined && chosen.length === 0;
   const doubt = isGuess && doubtAbout(rows, edges, table.separator === " ", largest);
   if (doubt) refuseRow(rows[0]!, doubt);
-  return connectedGraph(edges, largest);
+  const isUnused = !weights && rows.some((row) => findWeights(row, layout).length > 0);
+  const list = connectedGraph(edges, largest, weights?.toMilliseconds(text, table), weights?.lines);
+  return { ...list, ...(isUnused && { hasUnusedWeights: true }) };
 }
 
 /** Rates a reading: in the right one, the columns share labels, and these are often numbers. */
@@ -103,6 +113,7 @@ function readEdges(
   table: Table,
   { header, firstLine, columns }: EdgeLayout,
   exact: boolean,
+  weights: EdgeWeights | undefined,
 ): LabeledEdges {
   if (columns === undefined) {
     const names = header!.cells.map((name) => quote(name));
@@ -155,6 +166,7 @@ function readEdges(
         `has ${widthOf(row)} columns, but line ${model.line} has ${widthOf(model)}; ${EVEN}`,
       );
     edges.ends.push(...ends);
+    weights?.add(row);
     if (!header && cells[2] && edges.thirds.size < edges.labels.length + THIRDS_EXTRA)
       edges.thirds.add(cells[2]);
   });
@@ -260,8 +272,22 @@ function startsWithCounts(labels: readonly string[], ends: readonly number[]): b
 }
 
 /** Numbers the nodes of the largest component, which must be the only one unless `largest` is set. */
-function connectedGraph({ labels, ends }: LabeledEdges, largest: boolean): EdgeList {
-  const parts = new Graph(labels.length, ends).components().toSorted((a, b) => b.length - a.length);
+function connectedGraph(
+  { labels, ends }: LabeledEdges,
+  largest: boolean,
+  latenciesMs?: readonly number[],
+  lines?: readonly number[],
+): EdgeList {
+  const whole = new Graph(labels.length, ends, latenciesMs);
+  latenciesMs?.forEach((ms, i) => {
+    const [from = 0, to = 0] = ends.slice(2 * i, 2 * i + 2);
+    if (from === to || whole.latencyMs(from, to) === ms) return;
+    refuseRow(
+      { line: lines![i]! },
+      `has ${ms} ms between ${quote(labels[from])} and ${quote(labels[to])}, but a later line has ${whole.latencyMs(from, to)} ms; an edge has one latency for both directions`,
+    );
+  });
+  const parts = whole.components().toSorted((a, b) => b.length - a.length);
   const [kept = [], next] = parts;
   if (kept.length < 2) throw new InvalidValueError("it has no edges");
   if (next && !largest) {
@@ -279,5 +305,6 @@ function connectedGraph({ labels, ends }: LabeledEdges, largest: boolean): EdgeL
   for (const [position, node] of kept.entries()) positions[node] = position;
   const moved = new Int32Array(ends).map((node) => positions[node]!);
   const keptEnds = next ? moved.filter((node) => node >= 0) : moved;
-  return { size: kept.length, edges: new Graph(kept.length, keptEnds).edges() };
+  const keptMs = latenciesMs?.filter((_, i) => moved[2 * i]! >= 0);
+  return { size: kept.length, ...new Graph(kept.length, keptEnds, keptMs).toList() };
 }

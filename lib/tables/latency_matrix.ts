@@ -18,7 +18,7 @@ interface Grid {
 const EMPTY = /^(|[-–—x]|n\/?a|nan)$/i;
 
 /** The unit in a title or after a region's name: `(s)`, `in seconds` or `_us`, but not `Region(s)`. */
-const UNIT =
+export const UNIT =
   /(?:(?:^| |(?<=[Ll]atency|[Dd]elay|RTT|[Pp]ing))[([](?:in |en )?|[([](?=ms)|_|\b[ie]n |[:,] )([mnuµμ]?s|sec|(?:[Mm]illi|[Mm]i[ck]ro)?[Ss]e[ck][ou]nde?[ns])(?:[)\]]|(?=[,;.]|\s*$))/m;
 
 /** A number with a decimal point or comma, and its unit. */
@@ -175,27 +175,32 @@ function latenciesOf(
   const isTriangle = cells.every((row, a) =>
     row.every((_, b) => a === b || isEmpty(a, b) !== isEmpty(b, a)),
   );
-  const isDecimal = (mark: string): boolean =>
-    cells.flat().some((cell) => cell.includes(mark) && groupsThousands(cell) === undefined);
-  // A sheet with semicolons comes from a country in which points group thousands.
-  const decimalMark = isDecimal(",") ? "," : isDecimal(".") || separator !== ";" ? "." : "";
+  const read = latencyReader(cells.flat(), separator);
   const latencyOf = (from: number, to: number): number => {
     if (isEmpty(from, to) && (from === to || isTriangle))
       return from === to ? 0 : latencyOf(to, from);
-    const cell = cells[from]![to]!;
-    const subject = `has ${quote(cell)} for the latency to ${quote(regions[to])}`;
-    if (![undefined, decimalMark].includes(groupsThousands(cell)))
-      refuseRow(
-        rows[from]!,
-        `${subject}, which may group thousands; add a decimal, or remove the mark`,
-      );
-    const ms = millisecondsIn(cell, units[to]!);
-    if (ms <= LATENCY_MS_MAX) return ms;
-    const problem =
-      ms > 0 ? `exceeds ${formatThousands(LATENCY_MS_MAX)} ms` : "is not a number of ms, s or us";
-    return refuseRow(rows[from]!, `${subject}, which ${problem}`);
+    return read(rows[from]!, cells[from]![to]!, units[to]!, `the latency to ${quote(regions[to])}`);
   };
   return cells.map((row, from) => row.map((_, to) => latencyOf(from, to)));
+}
+
+/** Returns a function that converts one of a table's latencies, `cells`, to milliseconds, or refuses its row. */
+export function latencyReader(cells: readonly string[], separator: string) {
+  const isDecimal = (mark: string): boolean =>
+    cells.some((cell) => cell.includes(mark) && groupsThousands(cell) === undefined);
+  // A sheet with semicolons comes from a country in which points group thousands.
+  const decimalMark = isDecimal(",") ? "," : isDecimal(".") || separator !== ";" ? "." : "";
+  return (row: Pick<TableRow, "line">, cell: string, unit: string, subject: string): number => {
+    const refuse = (problem: string): never =>
+      refuseRow(row, `has ${quote(cell)} for ${subject}, which ${problem}`);
+    if (![undefined, decimalMark].includes(groupsThousands(cell)))
+      refuse("may group thousands; add a decimal, or remove the mark");
+    const ms = millisecondsIn(cell, unit);
+    if (ms > LATENCY_MS_MAX) refuse(`exceeds ${formatThousands(LATENCY_MS_MAX)} ms`);
+    return ms >= 0
+      ? ms
+      : refuse(/^-\.?\d/.test(cell) ? "is negative" : "is not a number of ms, s or us");
+  };
 }
 
 /** Returns the comma or point in a number such as 1,200, in which it need not be decimal. */
@@ -218,7 +223,7 @@ function millisecondsIn(cell: string, defaultUnit: string): number {
   return factor === 1 ? value : Number((value * factor).toPrecision(15));
 }
 
-function isNumber(cell: string): boolean {
+export function isNumber(cell: string): boolean {
   return millisecondsIn(cell, "ms") >= 0;
 }
 

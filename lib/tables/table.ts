@@ -83,7 +83,7 @@ export function readTable(content: string, rate: (table: Table) => number): Tabl
 }
 
 /** @throws InvalidValueError that names the row's line. */
-export function refuseRow({ line }: TableRow, problem: string): never {
+export function refuseRow({ line }: Pick<TableRow, "line">, problem: string): never {
   throw new InvalidValueError(`line ${line} ${problem}`);
 }
 

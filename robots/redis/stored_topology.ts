@@ -5,7 +5,12 @@
  * @module
  */
 import { sha256 } from "../../lib/storage/write_atomically.ts";
-import { buildGraph, type Graph, type TopologyChoice } from "../../lib/gossip/topology.ts";
+import {
+  buildGraph,
+  type FileTopology,
+  type Graph,
+  type TopologyChoice,
+} from "../../lib/gossip/topology.ts";
 import type { PieceTransferOptions } from "./piece_store.ts";
 import type { RunConfig, StoredTopology } from "./run_config.ts";
 import type { RunStore } from "./run_store.ts";
@@ -13,8 +18,8 @@ import type { RunStore } from "./run_store.ts";
 /** Returns the part of a topology that belongs in the run's configuration. */
 export function toStoredTopology(choice: TopologyChoice | undefined): StoredTopology | undefined {
   if (choice?.name !== "file") return choice;
-  const { name, file, edges } = choice;
-  return { name, file, sha256: sha256(encodeEdges(edges)), edgeCount: edges.length / 2 };
+  const { edges, latenciesMs: _, ...rest } = choice;
+  return { ...rest, sha256: sha256(encodeEdges(choice)), edgeCount: edges.length / 2 };
 }
 
 /** Uploads the edge list, if the topology has one. */
@@ -24,7 +29,7 @@ export async function writeEdges(
   options?: PieceTransferOptions,
 ): Promise<void> {
   if (choice?.name !== "file") return;
-  await store.topology.write(new Map([["edges", encodeEdges(choice.edges)]]), options);
+  await store.topology.write(new Map([["edges", encodeEdges(choice)]]), options);
 }
 
 /**
@@ -41,9 +46,14 @@ export async function readGraph(
   const bytes = (await store.topology.read(["edges"], options)).get("edges");
   if (bytes === undefined || sha256(bytes) !== topology.sha256)
     throw new Error("cannot load the edge list: the data in Redis is missing or invalid");
-  return buildGraph({ ...topology, edges: JSON.parse(bytes.toString()) as number[] }, robots, seed);
+  const list = JSON.parse(bytes.toString()) as number[] | { edges: number[] };
+  return buildGraph(
+    { ...topology, ...(Array.isArray(list) ? { edges: list } : list) },
+    robots,
+    seed,
+  );
 }
 
-function encodeEdges(edges: readonly number[]): Buffer {
-  return Buffer.from(JSON.stringify(edges));
+function encodeEdges({ edges, latenciesMs }: FileTopology): Buffer {
+  return Buffer.from(JSON.stringify(latenciesMs ? { edges, latenciesMs } : edges));
 }

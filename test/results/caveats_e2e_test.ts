@@ -122,6 +122,12 @@ const EXAMPLES: Record<keyof typeof CAVEATS, Example> = {
     settings: LOSSY,
     mode: "test",
   },
+  "unused-weights": {
+    status: "passed",
+    text: "the edge list's weight column is unused",
+    settings: { topology: join(import.meta.dirname, "../../docs/examples/links.csv"), robots: 5 },
+    mode: "also real",
+  },
   "promise-unchecked": {
     status: "passed",
     text: "convergence cannot be checked",

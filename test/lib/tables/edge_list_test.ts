@@ -83,7 +83,7 @@ test.each([
   ["an accent in two forms", "a,Zu\u0308rich\nZ\u00fcrich,b\n"],
   ["labels that start with # or %", 'from,to\n"#a",%b\n%b,Room #5\n'],
 ])("parses a line of three nodes: %s", (_, text) => {
-  expect(parseEdgeList(text)).toEqual(LINE);
+  expect(parseEdgeList(text)).toMatchObject(LINE);
 });
 
 test.each([
@@ -175,7 +175,7 @@ describe("parameters", () => {
     ["Ann,Ben\na,b\nb,c\n", { largest: "true" }],
     ["ab Ab\nAb AB\n", { exact: "true" }],
   ])("reads %j with %j", (text, given) => {
-    expect(parseEdgeList(text, given)).toEqual(LINE);
+    expect(parseEdgeList(text, given)).toMatchObject(LINE);
   });
 
   test.each([

@@ -118,7 +118,8 @@ test.each([
     PLAIN.replace("110", "61s"),
     'line 3 has "61s" for the latency to "south", which exceeds 60,000 ms',
   ],
-  ...["", "-1", "5 km", "NaN", "0x10"].map((cell) => [
+  [PLAIN.replace("110", "-1"), 'line 3 has "-1" for the latency to "south", which is negative'],
+  ...["", "5 km", "NaN", "0x10"].map((cell) => [
     PLAIN.replace("110", cell),
     `line 3 has "${cell}" for the latency to "south", which is not a number`,
   ]),
