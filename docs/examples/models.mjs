@@ -1,6 +1,6 @@
 /**
- * The independent models of docs/results/gallery.md. They share no code with hearsay, and have no
- * messages, timers or network. Each returns the result of one run, and the script prints the mean:
+ * The independent models of docs/results/gallery.md. They share no code with hearsay, and only
+ * Raft's has messages and timers. Each returns the result of one run, and the script prints the mean:
  *
  *     node docs/examples/models.mjs spread robots=1000 exchange=push runs=100
  *
@@ -148,6 +148,36 @@ const NEIGHBOR = {
   },
 };
 
+/** Returns how long four of five Raft servers, whose logs all differ, are leaderless after the fifth crashes. */
+function raftDowntime({ min = 150, max, latency }) {
+  const timeout = () => min + random() * (max - min);
+  // The leader's last heartbeat leaves at time 0.
+  const servers = [1, 2, 3, 4].map((log) => ({ log, term: 1, due: latency + timeout() }));
+  const crashedAt = (random() * min) / 2;
+  // All messages take equally long, so they arrive in the order in which they were sent.
+  const messages = [];
+  for (;;) {
+    const next = servers.reduce((a, b) => (b.due < a.due ? b : a));
+    if (!(messages[0]?.at <= next.due)) {
+      const at = next.due + latency;
+      Object.assign(next, { term: next.term + 1, hasVoted: true, votes: 1 });
+      next.due += timeout();
+      for (const voter of servers)
+        if (voter !== next) messages.push({ at, candidate: next, voter, term: next.term });
+      continue;
+    }
+    const { at, candidate, voter, term } = messages.shift();
+    if (voter === undefined) {
+      if (candidate.term === term && ++candidate.votes === 3) return at - crashedAt;
+      continue;
+    }
+    if (term > voter.term) Object.assign(voter, { term, hasVoted: false });
+    if (term < voter.term || voter.hasVoted || voter.log > candidate.log) continue;
+    Object.assign(voter, { hasVoted: true, due: at + timeout() });
+    messages.push({ at: at + latency, candidate, term });
+  }
+}
+
 // Math.random() takes no seed, so the script reads the key stream of AES with a fixed key.
 const cipher = createCipheriv("aes-128-ctr", Buffer.alloc(16), Buffer.alloc(16));
 let numbers = new Uint32Array(0);
@@ -176,15 +206,17 @@ const MODELS = {
   "cyclon-deviation": (options) => cyclon(options).deviation,
   "cyclon-dead-links": (options) => cyclon(options).deadLinks,
   "honest-reach": honestReach,
+  "raft-downtime": raftDowntime,
 };
 
 const [model, ...args] = process.argv.slice(2);
 const options = { robots: 1000, runs: 100 };
 for (const [name, text] of args.map((arg) => arg.split("=")))
   options[name] = Number.isNaN(Number(text)) ? text : Number(text);
-const NAMES = "runs robots exchange loss topology k rounds size swap crash silent degree".split(
-  " ",
-);
+const NAMES =
+  "runs robots exchange loss topology k rounds size swap crash silent degree max latency".split(
+    " ",
+  );
 if (model in MODELS && Object.keys(options).every((name) => NAMES.includes(name))) {
   console.log(mean(Array.from({ length: options.runs }, () => MODELS[model](options))));
 } else {

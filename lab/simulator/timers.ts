@@ -57,7 +57,9 @@ export class SimulatedTimers {
     if (timers === undefined || population.generation(robot) !== generation) return undefined;
     timers.wakesUs.pop();
     if (!this.#processes.isActive(robot)) return undefined;
-    const due = timers.pending.at(-1)?.dueUs! <= nowUs ? timers.pending.pop() : undefined;
+    const earliest = timers.pending.at(-1);
+    const due =
+      earliest !== undefined && earliest.dueUs <= nowUs ? timers.pending.pop() : undefined;
     const slowUs = due?.isDelayed === false ? faults.slowUs(robot, nowUs) : 0;
     if (due && slowUs > 0) {
       due.dueUs = nowUs + slowUs;

@@ -9,6 +9,7 @@ import { runMutants, type MutantResult, taskOf } from "./mutant_runner.ts";
 import { MUTANTS } from "./mutants/all.ts";
 import { applyEdit, editsOf, SETUPS } from "./mutants/mutant.ts";
 import { PROTOCOL_MUTANTS } from "./mutants/protocols.ts";
+import { TIMER_MUTANTS } from "./mutants/timers.ts";
 import { LONG, NIGHTLY, runs } from "../support/runs.ts";
 
 /**
@@ -122,6 +123,24 @@ describe("mutation testing", () => {
       ]);
     },
   );
+
+  test("catches each mutant of timers and durable state by the promise that it breaks", async () => {
+    const tasks = TIMER_MUTANTS.map((mutant) => taskOf(mutant, editsOf(mutant)));
+    const found = await runMutants(tasks, { seeds: SEEDS, jobs: JOBS });
+    expect(found.map(({ what }) => what.replace(/^r\d+ /, ""))).toEqual([
+      "ran timers out of order",
+      "ran a timer during a pause",
+      "has lost a timer",
+      "ran timers out of order",
+      "has lost a timer",
+      "has lost a timer",
+      "does not restore its last write",
+      "does not restore its last write",
+      "has lost a write",
+      "drew the same number twice",
+      "does not restore its last write",
+    ]);
+  });
 
   test("reduces failing runs to at most 3 robots and 20 events", NIGHTLY, async () => {
     const names = ["replica-omits-last-word", "robot-does-not-wait", "claim-loser-writes"];

@@ -40,7 +40,7 @@ Each picture leads to a question about gossip, and to the command that answers i
 Squares mark measurements of real systems, and "(log)" marks a logarithmic axis.`;
 
 const METHOD = `Paste an entry's command to get exactly our numbers, and a page of charts, in less than a minute. [Experiments](../lab/experiments.md) explains
-how to ask your own question. The charts show simulated means with 95% confidence intervals, beside the
+how to ask your own question. Most charts show simulated means with 95% confidence intervals, beside the
 [independent values](#how-the-answers-are-checked) that we check them against.
 
 With \`--synchronous\`, all robots act at the same moment, as in textbook models. Without it, a word can take several hops in one
@@ -208,10 +208,15 @@ function checkItem(entry: GalleryEntry, comparisons: readonly Comparison[]): str
 
 /** Returns the experiment's first chart without its single runs, and with the independent values. */
 function figureOf(
-  { source, question, axes }: GalleryEntry,
+  { source, question, axes, isCumulative }: GalleryEntry,
   summary: ExperimentSummary,
   comparisons: readonly Comparison[],
 ): Figure {
+  if (isCumulative) {
+    const { x, y, ...figure } = chartFigure(summary, "distribution", { isLogX: true });
+    const labeled = { x: { ...x, label: axes.x }, y: { ...y, label: axes.y } };
+    return { ...figure, ...labeled, title: question, notes: [] };
+  }
   const { measure } = summary;
   const combinations = summary.combinations.map((row) => {
     const comparison = comparisons.find((each) => each.row === row);

@@ -40,6 +40,8 @@ export interface GalleryEntry {
   readonly source: Source;
   /** The allowed difference, as a fraction. A real system has about that of its benchmark. */
   readonly tolerance?: number;
+  /** Whether the chart shows the distribution over the runs instead of the means. */
+  readonly isCumulative?: boolean;
   /** Whether the entry shows a wrong prediction. Its headline must then be outside the tolerance. */
   readonly isFailure?: boolean;
 }
@@ -368,6 +370,28 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
         },
       },
       tolerance: 0.12,
+    },
+  ],
+  "Leader election": [
+    {
+      name: "raft",
+      question: "How long is Raft without a leader?",
+      axes: { x: "downtime (ms)", y: "elections that are over" },
+      answer: (at) =>
+        `For ${whole(at({ max: "300" }))} ms with timeouts of 150 to 300 ms, but for ${(at({ max: "155" }) / 1000).toFixed(1)} s with 150 to 155 ms.`,
+      explanation: `The leader of five servers crashes, and each follower becomes a candidate after a random timeout from 150 ms to \`max\`.
+        If those timeouts are nearly equal, the candidates split the vote again and again. A little randomness ends that, and
+        more shortens the tail but delays the typical election. As in Figure 16 of the Raft paper, the servers' logs differ, so only some can win.`,
+      options: [
+        "--protocol raft:max=155,175,300 --robots 5 --latency 7.5ms",
+        "--seeds 3000 --measure downtime_ms",
+      ],
+      headline: { label: "Mean downtime with timeouts of 150 to 155 ms", levels: { max: "155" } },
+      source: script(
+        "raft-downtime runs=100000 latency=7.5",
+        "The script starts with the leader's last heartbeat, and keeps its own list of messages.",
+      ),
+      isCumulative: true,
     },
   ],
   Broadcast: [

@@ -1,6 +1,6 @@
 /**
  * Draws the thumbnails of the gallery. A scaled-down chart would be illegible, so a thumbnail has
- * only the means, the values of real systems and the names of the axes.
+ * only the means or curves, the values of real systems and the names of the axes.
  *
  * @module
  */
@@ -50,7 +50,8 @@ function shapeOf({ x, y }: Figure, { kind, points }: FigureMark): string | undef
     return `${left.toFixed(1)} ${top.toFixed(1)}`;
   });
   const path = `M${places.join("L")}`;
-  if (kind === "connector") return `<path d="${path}" fill="none" stroke-width="2.5"/>`;
+  if (kind === "connector" || kind === "line")
+    return `<path d="${path}" fill="none" stroke-width="2.5"/>`;
   if (kind === "real") {
     const squares = places.map((place) => `M${place}m-5-5h10v10h-10z`).join("");
     return `<path d="${squares}" fill="none" stroke-width="1.3"/>`;

@@ -10,6 +10,7 @@ import type { Mutant } from "./mutant.ts";
 import { PROTOCOL_MUTANTS } from "./protocols.ts";
 import { REPLICA_MUTANTS } from "./replica.ts";
 import { RUN_MUTANTS } from "./run.ts";
+import { TIMER_MUTANTS } from "./timers.ts";
 import { WIRE_MUTANTS } from "./wire.ts";
 
 export const MUTANTS: readonly Mutant[] = [
@@ -22,4 +23,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...WIRE_MUTANTS,
   ...RUN_MUTANTS,
   ...PROTOCOL_MUTANTS,
+  ...TIMER_MUTANTS,
 ];
