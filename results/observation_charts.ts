@@ -6,8 +6,9 @@
  * @module
  */
 import { capitalize, formatDuration, formatThousands, pluralize } from "../lib/format.ts";
+import type { CumulativeStep } from "../lib/gossip/distribution.ts";
 import { formatObserved } from "../lib/gossip/observation.ts";
-import { axisFraction, extent, fittedAxis, valueAxis } from "../ui/web/axis.ts";
+import { axisFraction, extent, type FigureAxis, fittedAxis, valueAxis } from "../ui/web/axis.ts";
 import type { CurveSketch } from "./curve_sketch.ts";
 import { type Html, html } from "../ui/web/html.ts";
 import { niceStep } from "../ui/web/nice_step.ts";
@@ -57,10 +58,47 @@ export function coverageByAgeChart(
   agesMs: readonly number[],
   previousMs?: readonly number[],
 ): Html {
+  const axis = valueAxis("", [...agesMs, ...(previousMs ?? [])], false, STEPS_MAX);
+  const stepsOf = (curveMs: readonly number[]): PercentStep[] =>
+    curveMs.map((ageMs, i) => [ageMs, i + 1]);
+  const reach =
+    agesMs.length > 0
+      ? `${agesMs.length}% within ${formatDuration(agesMs.at(-1)!)}`
+      : "less than 1%";
+  const caption = "Delivered, against the age of the word (ms)";
+  return cumulativeChart(
+    caption,
+    `Delivered: ${reach}`,
+    axis,
+    stepsOf(agesMs),
+    previousMs && stepsOf(previousMs),
+  );
+}
+
+/** Draws the share of the elements of an observer's array that are at or below each value. It must have some. */
+export function arrayChart(name: string, cumulative: readonly CumulativeStep[]): Html {
+  const values = cumulative.map(([value]) => value);
+  const total = cumulative.at(-1)![1];
+  return cumulativeChart(
+    `${name}: share of ${pluralize(total, "element")} up to each value, in the last round`,
+    `${name}: between ${extent(values).map(formatObserved).join(" and ")}`,
+    fittedAxis(name, values, { isLog: false, stepsMax: STEPS_MAX }),
+    cumulative.map(([value, count]) => [value, (100 * count) / total]),
+  );
+}
+
+type PercentStep = readonly [value: number, percent: number];
+
+function cumulativeChart(
+  caption: string,
+  label: string,
+  axis: FigureAxis,
+  steps: readonly PercentStep[],
+  previous?: readonly PercentStep[],
+): Html {
   const { right, top, bottom } = PLOT;
   const left = 12 + CHARACTER_WIDTH * "100%".length;
-  const axis = valueAxis("", [...agesMs, ...(previousMs ?? [])], false, STEPS_MAX);
-  const xOf = (ageMs: number): number => tenths(left + axisFraction(axis, ageMs) * (right - left));
+  const xOf = (value: number): number => tenths(left + axisFraction(axis, value) * (right - left));
   const yOf = (percent: number): number => tenths(bottom - (percent / 100) * (bottom - top));
   const rows = [0, 25, 50, 75, 100].map(
     (percent) =>
@@ -73,22 +111,16 @@ export function coverageByAgeChart(
         >`,
   );
   const columns = axis.ticks.map(
-    ([ageMs, text]) =>
-      html`<text x="${xOf(ageMs)}" y="${HEIGHT - 5}" text-anchor="middle">${text}</text>`,
+    ([value, text]) =>
+      html`<text x="${xOf(value)}" y="${HEIGHT - 5}" text-anchor="middle">${text}</text>`,
   );
-  const lineOf = (curveMs: readonly number[]): string => {
-    const steps = curveMs.map((ageMs, i) => `H${xOf(ageMs)}V${yOf(i + 1)}`);
-    return `M${left} ${bottom}${steps.join("")}H${right}`;
-  };
-  const reach =
-    agesMs.length > 0
-      ? `${agesMs.length}% within ${formatDuration(agesMs.at(-1)!)}`
-      : "less than 1%";
+  const lineOf = (curve: readonly PercentStep[]): string =>
+    `M${left} ${bottom}${curve.map(([value, percent]) => `H${xOf(value)}V${yOf(percent)}`).join("")}H${right}`;
   return html`<figure>
-    <figcaption>Delivered, against the age of the word (ms)</figcaption>
-    <svg class="chart" viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="Delivered: ${reach}">
-      ${rows} ${columns} ${previousMs && html`<path class="previous" d="${lineOf(previousMs)}" />`}
-      <path class="trend" d="${lineOf(agesMs)}" />
+    <figcaption>${caption}</figcaption>
+    <svg class="chart" viewBox="0 0 ${WIDTH} ${HEIGHT}" role="img" aria-label="${label}">
+      ${rows} ${columns} ${previous && html`<path class="previous" d="${lineOf(previous)}" />`}
+      <path class="trend" d="${lineOf(steps)}" />
     </svg>
   </figure>`;
 }

@@ -22,7 +22,12 @@ import { MESSAGES, playerElements, SECRET, STATUS } from "../ui/web/player_marku
 import type { RunVerdict } from "../lib/gossip/result.ts";
 import { formatThousands } from "../lib/format.ts";
 import { CurveSketch } from "./curve_sketch.ts";
-import { coverageByAgeChart, observationCharts, rowElements } from "./observation_charts.ts";
+import {
+  arrayChart,
+  coverageByAgeChart,
+  observationCharts,
+  rowElements,
+} from "./observation_charts.ts";
 import { formatObserved, type RunObservation } from "../lib/gossip/observation.ts";
 import type { DeliveryMeasurements } from "../lib/gossip/deliveries.ts";
 import type { RunFacts } from "./facts.ts";
@@ -127,7 +132,9 @@ function lastValuesElement({ names, curve }: RunObservation): Html {
 }
 
 function observationElements(observation: RunObservation): Html {
+  const arrays = Object.entries(observation.arrays ?? {}).filter(([, steps]) => steps.length > 0);
   return html`<section id="observation" aria-label="Observed values">
+    ${arrays.length > 0 && html`<div class="curves">${arrays.map((entry) => arrayChart(...entry))}</div>`}
     ${observationCharts(new CurveSketch(observation))}
   </section>`;
 }

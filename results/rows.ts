@@ -144,9 +144,10 @@ function sweepConvergence(sweep: GossipTally): Phrase[] {
     all &&
       (all.runs < runs || observation) &&
       `${describeReading(all, measurements!)}${describeShare(all, sweep)} on average`,
+    // With fewer runs, the p99 would only repeat the maximum.
     rounds &&
       hasTicks &&
-      `median ${formatRounds(rounds.median)} rounds, p99 ${formatRounds(rounds.p99)}, max ${formatRounds(rounds.max)}`,
+      `median ${formatRounds(rounds.median)} rounds, ${(all?.runs ?? 0) < 100 ? "" : `p99 ${formatRounds(rounds.p99)}, `}max ${formatRounds(rounds.max)}`,
     runsUndone &&
       runsUndone > 0 &&
       `in ${formatThousands(runsUndone)} of these runs, a robot later lost the secret in a crash`,

@@ -49,6 +49,7 @@ export class ObserverTally {
       booleans,
       values,
       curve: this.curve,
+      ...(this.latest?.arrays && { arrays: this.latest.arrays }),
       answer,
       notes,
       advice,

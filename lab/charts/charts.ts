@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { formatDuration } from "../../lib/format.ts";
+import { formatDuration, pluralize } from "../../lib/format.ts";
 import { type CumulativeStep, PERCENTILE_NAMES } from "../../lib/gossip/distribution.ts";
 import {
   categoricalAxis,
@@ -42,8 +42,13 @@ import {
   UNREACHED_NOTE,
 } from "./summary.ts";
 
-/** An observed experiment has a curve for each name, such as `curve-error`, and `coverage` only if it has words. */
-export type ChartName = "measurement" | "distribution" | "coverage" | "cost" | `curve-${string}`;
+/** An observed experiment has a curve for each name, such as `curve-error`, a chart for each array, and `coverage` only if it has words. */
+export type ChartName =
+  | "measurement"
+  | "distribution"
+  | "coverage"
+  | "cost"
+  | `${"curve" | "array"}-${string}`;
 
 /** The reader's choices. Each has a default that suits the data. */
 export interface ChartView {
@@ -77,14 +82,15 @@ export function chartFigure(summary: ExperimentSummary, name: ChartName, view: C
     resolved,
   );
   const marks = figure.panels.flatMap((panel) => panel.marks);
+  const hasMeans = kind !== "distribution" && kind !== "array";
   const notes = [
     marks.length === 0 && "No run has finished.",
     showsCosts && explainCosts(summary),
     explainCutOff(summary, measures),
     note,
-    kind !== "distribution" && describeSample(summary, kind),
+    hasMeans && describeSample(summary, kind),
     kind !== "curve" &&
-      kind !== "distribution" &&
+      hasMeans &&
       summary.combinations.some(({ observed, statuses }) => observed && statuses["timed-out"]) &&
       "The means include runs that timed out.",
     marks.some((mark) => mark.kind.startsWith("partial-")) &&
@@ -140,6 +146,7 @@ const CHARTS = {
   distribution: distributionChart,
   coverage: coverageChart,
   curve: curveChart,
+  array: arrayChart,
   cost: costChart,
 };
 
@@ -240,6 +247,26 @@ function distributionChart(summary: ExperimentSummary, view: ResolvedView): Char
   };
 }
 
+function arrayChart(summary: ExperimentSummary, view: ResolvedView): ChartContent {
+  const { measure } = view;
+  const chart = cumulativeChart(summary, view, measure, ({ observed }) => {
+    const { cumulative, runs = 0 } = observed?.arrays?.[measure] ?? {};
+    return (
+      cumulative && { cumulative, count: cumulative.at(-1)![1], detail: pluralize(runs, "run") }
+    );
+  });
+  const isPartial = summary.combinations.some(
+    (row) => (row.observed?.arrays?.[measure]?.runs ?? Infinity) < countInMeans(row),
+  );
+  return {
+    ...chart,
+    measures: [`${measure}_max`],
+    title: `distribution of the elements of ${measure}`,
+    y: percentAxis("elements at or below this value"),
+    note: `A curve pools the arrays of the last round of ${isPartial ? "up to 1,000 runs that had any elements" : "all runs"}.`,
+  };
+}
+
 /** Draws a curve for each combination that rises from 0 to the share of `count` that has a value. */
 function cumulativeChart(
   summary: ExperimentSummary,
@@ -250,10 +277,13 @@ function cumulativeChart(
   ) => { cumulative: readonly CumulativeStep[]; count: number; detail: string } | undefined,
 ): Pick<Figure, "colors" | "panels" | "panelsPerGroup" | "x"> {
   const { along, color } = assignFactors(summary, view);
-  const curves = summary.combinations.flatMap((row) => curveOf(row)?.cumulative ?? []);
-  const values = curves.map(([value]) => value);
-  // Unlike a linear axis, this keeps the fast runs apart beside a long tail.
-  const isLog = view.isLogX ?? (values.every((value) => value > 0) && needsLogScale(values));
+  const curves = summary.combinations.map((row) => curveOf(row)?.cumulative ?? []);
+  const values = curves.flat().map(([value]) => value);
+  // A long tail would squeeze the usual values together, whereas a few small ones do no harm.
+  const upperHalves = curves.flatMap((steps) =>
+    steps.filter(([, count]) => 2 * count >= steps.at(-1)![1]).map(([value]) => value),
+  );
+  const isLog = view.isLogX ?? (values.every((value) => value >= 0) && needsLogScale(upperHalves));
   const x = fittedAxis(label.replace(/ \((?!ms).*/, ""), values, { isLog });
   const layout = arrange(summary, NO_FACTOR, color === NO_FACTOR ? along : color, (rows) =>
     rows.map((row): FigureMark => {

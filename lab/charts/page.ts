@@ -67,6 +67,10 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
     ?.filter((name) => combinations.some(({ observed }) => observed!.curves[name]?.mean.length))
     .toSorted((a, b) => Number(b === summary.measure) - Number(a === summary.measure))
     .map((name) => chartSection(`curve-${name}`, `Curve of ${name}`, [logX, logY]));
+  const arrays = Array.from(
+    new Set(combinations.flatMap(({ observed }) => Object.keys(observed?.arrays ?? {}))),
+    (name) => chartSection(`array-${name}`, `Elements of ${name}`, logX),
+  );
   return renderDocument({
     kind: "experiment",
     title,
@@ -84,7 +88,7 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
       }
       ${chartSection("measurement", "Measurement", [controls, logX, logY])}
       ${theoryNotes.map((note) => html`<p class="hint">${note}</p>`)}
-      ${chartSection("distribution", "Distribution", [controls[0], logX])} ${curves}
+      ${chartSection("distribution", "Distribution", [controls[0], logX])} ${arrays} ${curves}
       ${wordMeasureNames(summary).length > 0 && chartSection("coverage", "Coverage", logX)}
       ${costs.length > 0 && chartSection("cost", "Cost", [select("Cost", "cost", costs, describe), logX, logY])}
       <h2>Reproduce this experiment</h2>

@@ -172,6 +172,13 @@ export interface CurveSummary {
   readonly sample: readonly (readonly (readonly [round: number, value: number])[])[];
 }
 
+/** The elements of an observer's array in the last round, pooled over the first runs that had any. */
+export interface ArraySummary {
+  readonly runs: number;
+  /** Some values in ascending order, each with the number of elements at or below it, to within 1% of all. */
+  readonly cumulative: readonly CumulativeStep[];
+}
+
 /** The finished runs of one combination, either simulated or real. There is at least one. */
 export interface CombinationSummary {
   /** The level of each factor, by the factor's name. */
@@ -208,6 +215,7 @@ export interface CombinationSummary {
     /** Number of real runs in which reports were missing in any round. */
     readonly runsMarked: number;
     readonly curves: Readonly<Record<string, CurveSummary>>;
+    readonly arrays?: Readonly<Record<string, ArraySummary>>;
   };
 }
 

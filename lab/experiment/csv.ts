@@ -131,7 +131,9 @@ export function* curvesCsv(
       const unfinished = interrupted.find((each) => each.batch === batch && each.seed === seed);
       const status = unfinished ? "interrupted" : journal.get(batch, seed)?.status;
       const run = [...Object.values(batch.combination.cells), batch.mode, seed, status];
-      const changes = unfinished ? changesOf(unfinished.curve) : journal.readCurve(batch, seed);
+      const changes = unfinished
+        ? changesOf(unfinished.curve)
+        : journal.readObserved(batch, seed).changes;
       const rows = mergesRepeats
         ? mergedCells(changes, names)
         : curveCells({ names, curve: roundsOf(changes) }).slice(1);

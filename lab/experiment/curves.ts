@@ -1,10 +1,16 @@
 /**
- * Reduces the curves of observed runs to what a chart can draw. They are read one at a time, so the
+ * Reduces the curves and arrays of observed runs to what a chart can draw. They are read one at a time, so the
  * memory does not depend on the number of seeds.
  *
  * @module
  */
-import { type CurveSummary, isInMeans, type MeanPoint } from "../charts/summary.ts";
+import { type CumulativeStep, cumulativeSteps } from "../../lib/gossip/distribution.ts";
+import {
+  type ArraySummary,
+  type CurveSummary,
+  isInMeans,
+  type MeanPoint,
+} from "../charts/summary.ts";
 import { roundsOf } from "./curve_changes.ts";
 import type { RowJournal } from "./journal.ts";
 import type { RunBatch } from "./rows.ts";
@@ -15,18 +21,23 @@ const POINTS_MAX = { each: 300, all: 100_000 };
 /** A line keeps its rough shape even if there are so many that they exceed the total. */
 const POINTS_MIN = 12;
 
+/** More runs would hardly move the chart of an array, and each takes about 10 kB of memory. */
+const POOLED_RUNS_MAX = 1000;
+
 /**
- * Returns the curve of each name that the observer of a batch has returned.
+ * Returns the curve of each name that the observer of a batch has returned, and the distribution of each array.
  *
  * @param drawnSeeds The runs whose own curves are drawn.
  * @param batchCount The number of batches that share the page.
+ * @param steps The resolution of a distribution.
  */
 export function summarizeCurves(
   batch: RunBatch,
   journal: RowJournal,
   drawnSeeds: ReadonlySet<number>,
   batchCount: number,
-): Record<string, CurveSummary> {
+  steps: number,
+): { curves: Record<string, CurveSummary>; arrays?: Record<string, ArraySummary> } {
   const series = journal.observedNames([batch]).map((name) => ({
     name,
     means: new Map<number, RoundMeans>(),
@@ -34,8 +45,15 @@ export function summarizeCurves(
   }));
   const lineCount = batchCount * series.length * (1 + drawnSeeds.size);
   const pointsMax = Math.max(POINTS_MIN, Math.min(POINTS_MAX.each, POINTS_MAX.all / lineCount));
+  const pooled = new Map<string, (readonly CumulativeStep[])[]>();
   for (const { seed } of journal.rowsOf(batch).filter(isInMeans)) {
-    const curve = roundsOf(journal.readCurve(batch, seed));
+    const { changes, arrays = {} } = journal.readObserved(batch, seed);
+    for (const [name, cumulative] of Object.entries(arrays)) {
+      if (cumulative.length === 0) continue;
+      const runs = pooled.getOrInsert(name, []);
+      if (runs.length < POOLED_RUNS_MAX) runs.push(cumulative);
+    }
+    const curve = roundsOf(changes);
     for (const { name, means, sample } of series) {
       const rounds = curve.filter(({ values }) => name in values);
       for (const { round, values, missingReports } of rounds) {
@@ -51,12 +69,32 @@ export function summarizeCurves(
       sample.push(thin(points, pointsMax));
     }
   }
-  return Object.fromEntries(
+  const curves = Object.fromEntries(
     series.map(({ name, means, sample }) => [
       name,
       { mean: thin(meanCurve(means), pointsMax), sample },
     ]),
   );
+  const arrays = Array.from(pooled, ([name, runs]) => [name, poolArrays(runs, steps)] as const);
+  return { curves, ...(arrays.length > 0 && { arrays: Object.fromEntries(arrays) }) };
+}
+
+/** Returns the distribution of the elements of all runs together. */
+function poolArrays(runs: readonly (readonly CumulativeStep[])[], steps: number): ArraySummary {
+  const rises = runs
+    .flatMap((run) =>
+      run.map(([value, count], i) => ({ value, weight: count - (run[i - 1]?.[1] ?? 0) })),
+    )
+    .sort((a, b) => a.value - b.value);
+  const weights = rises.map(({ weight }) => weight);
+  return {
+    runs: runs.length,
+    cumulative: cumulativeSteps(
+      rises.map(({ value }) => value),
+      steps,
+      weights,
+    ),
+  };
 }
 
 interface RunningMean {

@@ -253,13 +253,16 @@ export class RowJournal {
   }
 
   /**
-   * Reads the observed rounds of a run from the file. There are none if it failed or has not finished.
+   * Reads the observed rounds and arrays of a run from the file. There are none if it failed or has not finished.
    *
    * @throws UserError if the journal was removed or replaced.
    */
-  readCurve({ key }: RunBatch, seed: number): CurveChanges {
-    const { changes, curve = [] } = this.#read(`${key}:${seed}`) ?? {};
-    return changes ?? changesOf(curve);
+  readObserved(
+    { key }: RunBatch,
+    seed: number,
+  ): Pick<ExperimentRow, "arrays"> & { changes: CurveChanges } {
+    const { curve = [], changes = changesOf(curve), arrays } = this.#read(`${key}:${seed}`) ?? {};
+    return { changes, arrays };
   }
 
   #read(id: string): StoredRow | undefined {
@@ -281,7 +284,7 @@ export class RowJournal {
 
   #remember(
     id: string,
-    { curve, changes = curve && changesOf(curve), ...row }: StoredRow,
+    { curve, changes = curve && changesOf(curve), arrays: _, ...row }: StoredRow,
     span?: LineSpan,
   ): void {
     this.#rows.set(id, row);

@@ -39,6 +39,7 @@ export const simulatedRowSchema = z.strictObject({
       }),
     )
     .exactOptional(),
+  arrays: z.record(valueName, z.array(z.tuple([z.number(), z.int().positive()]))).exactOptional(),
   verdict: z
     .strictObject({
       status: z.enum(["passed", "failed", "inconclusive"]),

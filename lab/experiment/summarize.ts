@@ -114,7 +114,7 @@ export function summarize(
       const observed = {
         gossipMs: base.gossipMs,
         runsMarked: rows.filter(({ missingReports }) => missingReports).length,
-        curves: summarizeCurves(batch, journal, drawnSeeds, batches.length),
+        ...summarizeCurves(batch, journal, drawnSeeds, batches.length, steps),
       };
       return [{ ...common, ...coverage, observed, predictions: {} }];
     }

@@ -6,6 +6,7 @@
  */
 import { formatThousands, pluralize } from "../format.ts";
 import type { AimedFaultRecord } from "./aimed_faults.ts";
+import type { CumulativeStep } from "./distribution.ts";
 import type { Reading } from "./measurements.ts";
 
 /** Finite numbers by name. A name that has no value in a round is absent. */
@@ -32,6 +33,11 @@ export interface RunObservation {
   /** The values of the last round. */
   readonly values: ObservedValues;
   readonly curve: readonly ObservedRound[];
+  /**
+   * The cumulative distribution of each array in the last round, in at most about 120 steps. Absent if the
+   * observer returns no array, or did not get to end the run.
+   */
+  readonly arrays?: Readonly<Record<string, readonly CumulativeStep[]>> | undefined;
   /** The observer's `answer` in the last round, if it gave one. */
   readonly answer?: string | undefined;
   /** Remarks for the user, such as the observer's last `note`. */

@@ -10,7 +10,7 @@ import { listObserved, type ObservedRound, type RunObservation } from "./observa
 /** A row of a curve, with the names, the answer and the notes as of that round. */
 export interface ObservedUpdate extends Pick<
   RunObservation,
-  "names" | "booleans" | "answer" | "notes" | "advice"
+  "names" | "booleans" | "arrays" | "answer" | "notes" | "advice"
 > {
   readonly row: ObservedRound;
   /** The orders of this round, and the earlier ones that have got their outcome. */

@@ -7,6 +7,7 @@
 import { capitalize, formatThousands, pluralize, quote } from "../../lib/format.ts";
 import { type AimedFault, FaultOrders } from "../../lib/gossip/aimed_faults.ts";
 import { describeStreamEnd, publishAtMs } from "../../lib/gossip/deliveries.ts";
+import { cumulativeSteps, percentileOf, PERCENTILES } from "../../lib/gossip/distribution.ts";
 import {
   CURVE_COLUMNS,
   type ObservedRound,
@@ -59,6 +60,12 @@ const VALUE_NAME = /^[a-z]\w{0,31}$/i;
 /** Each name gets a column and a chart, and a name that contains a counter would never stop adding them. */
 const NAMES_MAX = 32;
 
+/** The endings of the names into which an array is reduced. */
+const ARRAY_SUFFIXES = [...Object.values(PERCENTILES).map((percent) => `_p${percent}`), "_max"];
+
+/** Ten values for each of a million robots, which take about a second to sort. */
+const ARRAY_LENGTH_MAX = 10_000_000;
+
 /** An answer, a violation or a note is cut to this length, which is a few lines in a terminal. */
 const TEXT_CHARACTERS_MAX = 300;
 
@@ -95,6 +102,8 @@ export class ObserverRunner {
   readonly #curve: ObservedRound[] = [];
   /** Maps each name to the type of its values so far. A single number makes it a number. */
   readonly #names = new Map<string, "none" | "boolean" | "number">();
+  /** The sorted values of each array in the latest round. */
+  readonly #arrays = new Map<string, Float64Array>();
   readonly #crashed = new Set<number>();
   /** Number of entries in the schedule of permanent crashes that have happened. */
   #crashCount = 0;
@@ -145,6 +154,13 @@ export class ObserverRunner {
       booleans: booleans.length > 0 ? booleans : undefined,
       values,
       curve: this.#curve,
+      // A real run publishes this object in every round, so only the last one has the arrays.
+      ...(this.#ending &&
+        this.#arrays.size > 0 && {
+          arrays: Object.fromEntries(
+            this.#arrays.entries().map(([name, sorted]) => [name, cumulativeSteps(sorted)]),
+          ),
+        }),
       answer: this.#answer,
       notes,
       advice: this.#advice,
@@ -270,7 +286,13 @@ export class ObserverRunner {
 
   #checkValues(numbers: Record<string, unknown>, isFinal: boolean): ObservedRound["values"] {
     const values: Record<string, number> = {};
+    for (const name of this.#arrays.keys()) this.#arrays.set(name, new Float64Array());
     for (const [name, value] of Object.entries(numbers)) {
+      if (Array.isArray(value) || (ArrayBuffer.isView(value) && "length" in value)) {
+        Object.assign(values, this.#reduceArray(name, value as ArrayLike<unknown>));
+        continue;
+      }
+      if (this.#arrays.size > 0 && this.#checkBesideArrays(name, value)) continue;
       if (!this.#names.has(name)) this.#addName(name);
       if (value === undefined || value === null) continue;
       if (Number.isFinite(value) || typeof value === "boolean") {
@@ -281,13 +303,62 @@ export class ObserverRunner {
       }
       // A ratio is often 0 / 0 until something has happened. Any later, it is a mistake.
       if (typeof value === "number" && !isFinal && this.#names.get(name) === "none") continue;
-      const found = typeof value === "bigint" ? `${value}n` : quote(value);
       const advice = typeof value === "number" ? "; check for a division by zero" : "";
       throw new Error(
-        `${name} must be a finite number, a boolean, or undefined for no value, got ${found}${advice}`,
+        `${name} must be a finite number, a boolean, an array of numbers, or undefined for no value, got ${quoteValue(value)}${advice}`,
       );
     }
     return values;
+  }
+
+  /** Returns the percentiles and the maximum of an array, without those that it is too short for. */
+  #reduceArray(name: string, array: ArrayLike<unknown>): Record<string, number> {
+    if (!this.#arrays.has(name)) this.#addArray(name);
+    if (array.length > ARRAY_LENGTH_MAX)
+      throw new Error(
+        `${name} can have ${formatThousands(ARRAY_LENGTH_MAX)} elements, got ${formatThousands(array.length)}`,
+      );
+    const sorted = new Float64Array(array.length);
+    for (let i = 0; i < sorted.length; i++) {
+      const element = array[i];
+      if (!Number.isFinite(element))
+        throw new Error(`${name}[${i}] must be a finite number, got ${quoteValue(element)}`);
+      sorted[i] = element as number;
+    }
+    this.#arrays.set(name, sorted.sort());
+    const figures = [
+      ...Object.values(PERCENTILES).map((percent) => percentileOf(sorted, percent)),
+      sorted.at(-1),
+    ];
+    const values: Record<string, number> = {};
+    for (const [i, figure] of figures.entries())
+      if (typeof figure === "number") values[name + ARRAY_SUFFIXES[i]] = figure;
+    return values;
+  }
+
+  #addArray(name: string): void {
+    if (name in Object.prototype)
+      throw new Error(`the name ${name} is a property of every object; choose another`);
+    if ((this.#names.get(name) ?? "none") !== "none")
+      throw new Error(`${name} is an array, but was a single value in an earlier round`);
+    // It may have been undefined so far.
+    this.#names.delete(name);
+    for (const derived of ARRAY_SUFFIXES.map((suffix) => name + suffix)) {
+      if (this.#names.has(derived)) throw new Error(describeCollision(derived, name));
+      this.#addName(derived);
+    }
+  }
+
+  /** Returns true for an array that has no value in this round. @throws Error if an array has the name. */
+  #checkBesideArrays(name: string, value: unknown): boolean {
+    const owner = name.slice(0, -"_max".length);
+    if (this.#arrays.has(owner) && ARRAY_SUFFIXES.includes(name.slice(owner.length)))
+      throw new Error(describeCollision(name, owner));
+    if (!this.#arrays.has(name)) return false;
+    if (value === undefined || value === null) return true;
+    throw new Error(
+      `${name} must be an array as in an earlier round, or undefined, got ${quoteValue(value)}`,
+    );
   }
 
   #addName(name: string): void {
@@ -306,6 +377,14 @@ export class ObserverRunner {
       throw new Error(`it returns more than ${NAMES_MAX} names, such as ${name}`);
     this.#names.set(name, "none");
   }
+}
+
+function describeCollision(name: string, array: string): string {
+  return `the name ${name} is taken by a figure of the array ${array}; choose another`;
+}
+
+function quoteValue(value: unknown): string {
+  return typeof value === "bigint" ? `${value}n` : quote(value);
 }
 
 /** Reads a text that may be absent or `false`, as in `count > 1 && "two leaders"`. */

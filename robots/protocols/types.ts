@@ -118,8 +118,16 @@ export interface ObserverResult {
    * Every other property must be a finite number, a boolean, or `undefined` if it has no value in
    * this round. A boolean is recorded as 1 or 0, so its mean over many runs is a probability.
    * There can be 32 names of up to 32 letters, digits and `_`. Each becomes a column and a curve.
+   * An array of finite numbers, such as `load` with one for each robot, becomes the four names
+   * `load_p50`, `load_p95`, `load_p99` and `load_max`. The percentiles need 2, 20 and 100 elements.
    */
-  readonly [name: string]: number | string | boolean | readonly FaultOrder[] | undefined;
+  readonly [name: string]:
+    | number
+    | string
+    | boolean
+    | ArrayLike<number>
+    | readonly FaultOrder[]
+    | undefined;
 }
 
 /** The functions through which one robot runs a protocol. They must not be `async`. */

@@ -90,6 +90,21 @@ test.for([
   },
 );
 
+test("the journal changes.jsonl gives back every round of its curves, and its arrays", async () => {
+  const cwd = copySamples("0.2.0/experiment");
+  const tables = ["changes.csv", "changes.curves.csv"];
+  const stored = tables.map((file) => readRows(cwd, file));
+  for (const file of tables) rmSync(join(cwd, file));
+  writeFileSync(
+    join(cwd, "changes.jsonl"),
+    readText(cwd, "changes.jsonl").replaceAll('"0.2.0"', '"99.0.0"'),
+  );
+  const line = "experiment --protocol steps.mjs --robots 3 --seeds 2 --out changes.csv --json";
+  const { combinations } = summaryOf(await hearsayInProcess(line.split(" "), { cwd }));
+  expect(tables.map((file) => readRows(cwd, file))).toMatchObject(stored);
+  expect(combinations[0]!.observed!.arrays!["load"]!.cumulative.join(" ")).toBe("2,2 4,4 6,6");
+});
+
 test.for([
   ["the same options", [], 0],
   ["fewer seeds", ["--seeds", "1"], 0],

@@ -7,6 +7,7 @@ import { summaryLines } from "../../../cli/experiment/report.ts";
 import { chartFigure } from "../../../lab/charts/charts.ts";
 import { percentilesOf, runExperiment } from "../../../lab/mod.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
+import { hearsayInProcess } from "../in_process.ts";
 import { type CsvRecord, experiment } from "./support.ts";
 
 /** A run times out without `spread` if its draw is above `limit`. */
@@ -117,5 +118,88 @@ test("a latency that some runs never reach has a median, but no mean", async () 
   expect(distributions.p99_latency_ms).toMatchObject({
     median: recount(rows, "p99_latency_ms", 50)!,
     p95: null,
+  });
+});
+
+/** Each robot reports its number times the round, which the observer lists in descending order. */
+function arrayProtocol(result: string): string {
+  return `export default {
+    parameters: { rounds: 2 },
+    start: (robot) => ({ report: () => robot.id }),
+    observe: () => (reports, round) => {
+      const load = [...reports.values()].map((id) => id * round).reverse();
+      return ${result};
+    },
+  };`;
+}
+
+test("an array becomes its percentiles and maximum, and a chart of all runs' elements", async () => {
+  const cwd = directoryWith(
+    arrayProtocol("{ load: round > 0 ? Float64Array.from(load) : undefined, none: [] }"),
+  );
+  const options = "--protocol mine.mjs --robots 3,1000 --seeds 2 --jobs 1";
+  const { summary, rows } = await experiment(options, cwd);
+  expect(summary.observedNames!.filter((name) => name.startsWith("load"))).toEqual([
+    "load_p50",
+    "load_p95",
+    "load_p99",
+    "load_max",
+  ]);
+  expect([rows[0], rows[2]]).toMatchObject([
+    { load_p50: "4", load_p95: "", load_p99: "", load_max: "6", none_max: "" },
+    { load_p50: "1000", load_p95: "1900", load_p99: "1980", load_max: "2000" },
+  ]);
+  const [few, many] = summary.combinations.map(({ observed }) => observed!.arrays!);
+  expect(few).toEqual({
+    load: {
+      runs: 2,
+      cumulative: [
+        [2, 2],
+        [4, 4],
+        [6, 6],
+      ],
+    },
+  });
+  // Both runs have each even number once.
+  for (const [value, count] of many!["load"]!.cumulative) expect(count).toBe(value);
+  expect(many!["load"]!.cumulative.length).toBeLessThan(120);
+  expect(chartFigure(summary, "array-load", {}).panels[0]!.marks[1]!.points.at(-1)).toEqual([
+    2000, 1,
+  ]);
+  expect(readFileSync(join(cwd, "out.html"), "utf8").match(/<section id="array-\w+/g)).toEqual([
+    '<section id="array-load',
+  ]);
+  expect((await experiment(options, cwd)).summary).toEqual(summary);
+
+  await hearsayInProcess("sim --protocol mine.mjs --robots 3 --report run.html".split(" "), {
+    cwd,
+  });
+  expect(readFileSync(join(cwd, "run.html"), "utf8")).toContain("load: between 2 and 6");
+});
+
+test("an array that the last round lacks has no values", async () => {
+  const cwd = directoryWith(arrayProtocol("round < 2 ? { load } : {}"));
+  const { summary, rows } = await experiment("--protocol mine.mjs --seeds 1", cwd);
+  expect(rows).toMatchObject([{ status: "measured", load_max: "" }]);
+  expect(summary.combinations[0]!.observed!.arrays).toBeUndefined();
+});
+
+test.for([
+  ["{ load: [1, undefined] }", "load[1] must be a finite number, got undefined"],
+  ["{ load: [NaN] }", "load[0] must be a finite number, got NaN"],
+  ['{ load: ["1"] }', 'load[0] must be a finite number, got "1"'],
+  ["{ load: new Array(2e7) }", "load can have 10,000,000 elements"],
+  ["{ load, load_max: 1 }", "load_max is taken by a figure of the array load"],
+  ["{ load_p95: 1, load }", "load_p95 is taken by a figure of the array load"],
+  ["{ load: round ? load : 1 }", "round 1: load is an array, but was a single value"],
+  ["{ load: round ? 1 : load }", "round 1: load must be an array"],
+  ["{ toString: load }", "toString is a property of every object"],
+  ["{ protocol: load }", "protocol_p50 is reserved"],
+  ['Object.fromEntries([..."abcdefghi"].map((name) => [name, load]))', "more than 32 names"],
+])("refuses the result %s", async ([result, error]) => {
+  const cwd = directoryWith(arrayProtocol(result!));
+  expect(await hearsayInProcess(["sim", "--protocol", "mine.mjs"], { cwd })).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining(error!),
   });
 });

@@ -79,6 +79,43 @@ test("real observed runs keep their values and curves, even after a violation", 
   });
 });
 
+test("real robots give the simulator's array and busiest robot, which a group cannot tell", async () => {
+  const cwd = tempDirectory();
+  writeFileSync(
+    join(cwd, "mine.mjs"),
+    `export default {
+      parameters: { rounds: 300 },
+      start(robot) {
+        let sent = 0;
+        let got = 0;
+        return {
+          onTick() {
+            for (; sent < robot.id; sent++) robot.send(robot.id % 3 + 1, "ping", { sizeBytes: 900 / robot.id ** 2 });
+          },
+          onMessage: () => void (got += 1),
+          report: () => got,
+        };
+      },
+      observe() {
+        let rounds = 0;
+        // The senders need a moment to report their work.
+        return (reports) => ({ got: [...reports.values()], done: [...reports.values()].join() === "3,1,2" && ++rounds > 2 });
+      },
+    };`,
+  );
+  const rows = await realRows(
+    "--protocol mine.mjs --robots 3 --robots-per-process 1,3 --seeds 1",
+    cwd,
+  );
+  expect([readCsv(cwd).rows[0], ...rows]).toMatchObject([
+    { got_p50: "2", got_max: "3", busiest_robot_messages: "3", busiest_robot_bytes: "900" },
+    { got_p50: "2", got_max: "3", busiest_robot_messages: "3", busiest_robot_bytes: "900" },
+    { got_p50: "2", got_max: "3", busiest_robot_messages: "", busiest_robot_bytes: "" },
+  ]);
+  const page = readFileSync(join(cwd, "out.html"), "utf8");
+  expect(page.split('"got":{"runs":1,"cumulative":[[1,1],[2,2],[3,3]]}')).toHaveLength(5);
+});
+
 test("a real flood on a ring that crashes have split has the simulated coverage and totals", async () => {
   const cwd = tempDirectory();
   await realRows(

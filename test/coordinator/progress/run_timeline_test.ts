@@ -62,6 +62,25 @@ test("counts a robot once in the residue if it completes the secret twice", () =
   expect(measure(early, { ...early, generation: 2 })?.residue).toBe(0.5);
 });
 
+test("finds the busiest robot at each moment, across its restarts, but not within a group", () => {
+  const tally = new RunTally(["r1", "r2"], { robots: 2, robotsPerProcess: 1 });
+  for (const event of [
+    measured("r1", { 1010: { messages: 3, bytes: 30, complete: 1 } }),
+    measured("r1", { 1090: { messages: 4, bytes: 40 } }, { generation: 2 }),
+    measured("r2", { 1005: { messages: 2, bytes: 500 }, 1095: { messages: 3, bytes: 3 } }),
+  ])
+    tally.apply(event);
+  expect(tally.measure(1000, 100)!.end).toMatchObject({
+    busiestRobotMessages: 7,
+    busiestRobotBytes: 503,
+  });
+  const until = new RunTally(["r1", "r2"], { robots: 2, robotsPerProcess: 1 });
+  until.apply(measured("r1", { 1010: { messages: 3, complete: 1 }, 1090: { messages: 4 } }));
+  until.apply(measured("r2", { 1005: { messages: 2 } }));
+  expect(until.measure(1000, 100)!.p50!.busiestRobotMessages).toBe(3);
+  expect(measure(early, late)!.end).not.toHaveProperty("busiestRobotMessages");
+});
+
 test("gives no measurements if a batch is missing", () => {
   expect(measure(early, late, { ...late, batch: 3 })).toBeNull();
 });
