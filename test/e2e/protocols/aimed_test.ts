@@ -3,8 +3,6 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { EARLY_CRASHES_MAX } from "../../../coordinator/policy/restart_policy.ts";
-import { LONG } from "../../support/runs.ts";
 import { finish, setUp } from "./fixture.ts";
 
 /**
@@ -105,8 +103,8 @@ test.each([1, 2])("an order for a robot that is down is skipped (%i per process)
   expect(faultHistory).toHaveLength(1);
 });
 
-test("aimed kills do not use up a robot's restarts", LONG, async () => {
-  const kills = EARLY_CRASHES_MAX + 2;
+test("aimed kills do not use up a robot's restarts, or delay them", async () => {
+  const kills = 3;
   const { run } = await setUp({
     "p.js": `export default {
       parameters: { rounds: 6000 },
@@ -117,5 +115,7 @@ test("aimed kills do not use up a robot's restarts", LONG, async () => {
       }),
     };`,
   });
-  expect(await finish(run("--protocol p.js --robots 2"))).toMatchObject({ status: "passed" });
+  const { stderr } = await finish(run("--protocol p.js --robots 2 --log-level info"));
+  const ends = stderr.split("\n").filter((line) => line.includes('"robot-ended"'));
+  expect(ends.slice(0, kills).map((line) => JSON.parse(line).delayMs)).toEqual([0, 0, 0]);
 });
