@@ -131,10 +131,7 @@ export function swarmScenario(
   if (crashStop >= 0 && !canApplyCrashes(plan, { ...base, seed }))
     plan.rules.splice(base.plan.rules.length + crashStop, 1);
   const scenario = prolonged({ ...base, ...settings, protocol, seed, plan }, lateRounds);
-  const keepsDurableState =
-    !isAntiEntropy(protocol) &&
-    kinds.includes("crash-amnesia") &&
-    !base.plan.rules.some(({ kind }) => kind === "crash-amnesia");
+  const keepsDurableState = !isAntiEntropy(protocol) && kinds.includes("crash-amnesia");
   return {
     ...scenario,
     ...(keepsDurableState && { keepsDurableState }),

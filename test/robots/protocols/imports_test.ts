@@ -131,7 +131,7 @@ describe("imports", () => {
     ['import { antiEntropy } from "hearsay/protocol"', "has no start function to wrap"],
     [
       'import a from "hearsay/protocol"',
-      "it exports cyclon, flood, gossipsub, plumtree, pushSum, rumor, swim",
+      "it exports cyclon, flood, gossipsub, plumtree, pushSum, raft, rumor, swim",
     ],
     ['import("./ok.js")', "import() is not allowed"],
     ["import.meta.url", "import.meta is not allowed"],
