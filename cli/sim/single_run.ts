@@ -119,8 +119,9 @@ function reportOf(
 ): Omit<ReportContent, "command" | "metadata" | "blocks" | "words"> {
   const { result, generations = 0, events, done, earlyDone = 0, traceHash, violations } = outcome;
   const measuredMs = (result?.observation ?? result?.deliveries)?.totals?.timeMs;
+  const hasOrders = result?.observation?.faults !== undefined;
   // An observer may end the run long before its limit of rounds, which would contradict the verdict.
-  const size = describeSize(scenario, { isTitle: true });
+  const size = describeSize(scenario, { isTitle: true, hasOrders });
   return {
     kind: "simulationReport",
     title: `seed ${scenario.seed}, ${size}`,
@@ -134,6 +135,7 @@ function reportOf(
             `all ${scenario.plan.rules.some(({ kind }) => kind === "crash-stop") ? "but permanent crashes " : ""}end at ${formatDuration(scenario.faultsMs)}`,
           ]
         : []),
+      ...(hasOrders ? ["those that the observer orders"] : []),
     ],
     remarks: [
       ...violations.map((violation) => `Violation: ${violationText(violation)}`),

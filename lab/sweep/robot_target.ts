@@ -50,7 +50,10 @@ export function robotTarget(
   };
 }
 
-export function describeSize(scenario: RobotScenario, { isTitle = false } = {}): string {
+export function describeSize(
+  scenario: RobotScenario,
+  { isTitle = false, hasOrders = false } = {},
+): string {
   const {
     robots,
     words,
@@ -63,11 +66,12 @@ export function describeSize(scenario: RobotScenario, { isTitle = false } = {}):
   const secret = fileBytes
     ? `${pluralize(words, "chunk")} of a file of ${pluralize(fileBytes, "byte")}`
     : pluralize(words, "word");
+  const unplanned = hasOrders ? "the observer's faults" : "no faults";
   const parts = [
     pluralize(robots, "robot"),
     ...(hasWords(scenario) ? [secret] : []),
     ...(protocol.isObserved && !isTitle ? [pluralize(lastObservedRound(scenario), "round")] : []),
-    isTitle && plan.rules.length === 0 ? "no faults" : pluralize(plan.rules.length, "fault rule"),
+    isTitle && plan.rules.length === 0 ? unplanned : pluralize(plan.rules.length, "fault rule"),
   ];
   if (skippedTicks.length > 0) parts.push(`${pluralize(skippedTicks.length, "tick")} skipped`);
   if (skippedFaults.length > 0)

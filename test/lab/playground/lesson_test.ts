@@ -247,6 +247,16 @@ describe("examples", () => {
     expect(valuesOf(suggested("swim"))["false_suspicions"]).toBeGreaterThan(0);
   });
 
+  it("raft loses its leader and elects another, and takes far longer with the suggested timeout", () => {
+    const { observation } = play(exampleSettings("raft")).result!;
+    expect(observation!.faults).toMatchObject([
+      { kind: "crash", happenedAtMs: expect.any(Number) },
+    ]);
+    expect(valuesOf(suggested("raft"))["downtime_ms"]).toBeGreaterThan(
+      2 * observation!.values["downtime_ms"]!,
+    );
+  });
+
   it("cyclon has links to crashed robots from round 15 on, and forgets all of them", () => {
     for (const settings of [exampleSettings("cyclon"), suggested("cyclon")]) {
       const { curve, values } = play(settings).result!.observation!;

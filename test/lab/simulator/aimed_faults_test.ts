@@ -101,9 +101,9 @@ describe("aimed faults", () => {
     const faults = `[{ kind: "crash", robot: 1, forMs: 500 }, { kind: "pause", robot: 1, forMs: 1 },
       { kind: "partition", groups: [[1]], forMs: 1 }]`;
     const args = ["sim", "--protocol", logging("", inRound1(faults)), "--jobs", "1"];
-    expect((await hearsayInProcess(args)).stdout).toMatch(
-      /^ordered +1 × crash, 1 × partition\n +1 skipped$/m,
-    );
+    const { stdout } = await hearsayInProcess(args);
+    expect(stdout).not.toContain("no faults");
+    expect(stdout).toMatch(/^ordered +1 × crash, 1 × partition\n +1 skipped$/m);
     expect((await hearsayInProcess([...args, "--seeds", "7"])).stdout).toMatch(
       /^ordered +7 × crash, 7 × partition\n +7 skipped$/m,
     );
