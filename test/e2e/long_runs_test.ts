@@ -3,6 +3,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
+import { simulate } from "../../lab/simulator/simulate.ts";
+import { planSimulation } from "../../lab/sweep/plan.ts";
+import { compileProtocol } from "../../robots/protocols/compile.ts";
 import { experiment } from "../cli/experiment/support.ts";
 import { hearsayInProcess } from "../cli/in_process.ts";
 import { tempDirectory } from "../support/hearsay.ts";
@@ -47,6 +50,28 @@ test("three robots send once a minute for a week, and each message takes its exa
   const { values, totals } = JSON.parse(stdout).observation;
   expect(values).toEqual({ heard: 10_080, errorUs: 0 });
   expect(totals).toMatchObject({ timeMs: WEEK_MS, messagesPerRobot: 10_080 });
+});
+
+test("the report of a week with a timer for each hour does no work in between", async () => {
+  const cwd = directory();
+  writeFileSync(
+    join(cwd, "hours.mjs"),
+    `export default {
+      parameters: { rounds: ${WEEK_MS / 100}, observeEvery: 36000 },
+      start(robot) {
+        let hours = 0;
+        const count = () => robot.after(3_600_000, () => { hours += 1; count(); });
+        count();
+        return { report: () => hours, show: () => ({ value: hours }) };
+      },
+      observe: () => (reports) => ({ hours: reports.get(1) }),
+    };`,
+  );
+  const plan = planSimulation({ protocol: join(cwd, "hours.mjs"), robots: 3 });
+  const protocolModule = compileProtocol(plan.protocolSource!);
+  const { events, result } = simulate(plan.series.base, { protocolModule, onShown() {} });
+  expect(result!.observation!.values["hours"]).toBeGreaterThanOrEqual(167);
+  expect(events).toBeLessThan(40_000);
 });
 
 test("an experiment lasts for a week, and its faults do too", async () => {

@@ -156,14 +156,20 @@ function drawTicks(
   context.stroke();
   context.fillStyle = color("soft");
   const { startS, endS, countsRounds } = moment;
-  const valueAt = (atS: number): number => (countsRounds ? robots.roundsAt(atS) : atS);
+  const unit = endS - startS > 3 * 3600 ? { name: "h", seconds: 3600 } : { name: "s", seconds: 1 };
+  const valueAt = (atS: number): number =>
+    countsRounds ? robots.roundsAt(atS) : atS / unit.seconds;
   for (const tick of ticks(valueAt(startS), valueAt(endS), width / 110)) {
     const value = Number(tick.toPrecision(6));
     if (countsRounds && !Number.isInteger(value)) continue;
-    const x = axisX(countsRounds ? (robots.timeOfRound(value) ?? endS) : tick, moment, width);
+    const x = axisX(
+      countsRounds ? (robots.timeOfRound(value) ?? endS) : tick * unit.seconds,
+      moment,
+      width,
+    );
     const align = countsRounds ? "center" : "start";
     context.textAlign = x > width - TIME_WIDTH ? "right" : align;
-    const label = countsRounds ? `round ${value}` : `${value} s`;
+    const label = countsRounds ? `round ${value}` : `${value} ${unit.name}`;
     context.fillText(label, x, bottom + BOTTOM_MARGIN / 2 + 2);
   }
   context.textAlign = "start";
