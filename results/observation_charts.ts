@@ -59,8 +59,6 @@ export function coverageByAgeChart(
   previousMs?: readonly number[],
 ): Html {
   const axis = valueAxis("", [...agesMs, ...(previousMs ?? [])], false, STEPS_MAX);
-  const stepsOf = (curveMs: readonly number[]): PercentStep[] =>
-    curveMs.map((ageMs, i) => [ageMs, i + 1]);
   const reach =
     agesMs.length > 0
       ? `${agesMs.length}% within ${formatDuration(agesMs.at(-1)!)}`
@@ -88,6 +86,10 @@ export function arrayChart(name: string, cumulative: readonly CumulativeStep[]):
 }
 
 type PercentStep = readonly [value: number, percent: number];
+
+function stepsOf(agesMs: readonly number[]): PercentStep[] {
+  return agesMs.map((ageMs, i) => [ageMs, i + 1]);
+}
 
 function cumulativeChart(
   caption: string,

@@ -114,7 +114,7 @@ export function chartFigure(summary: ExperimentSummary, name: ChartName, view: C
     ...figure,
     title,
     subtitle: summary.settings.join(" · "),
-    notes: notes.filter((note) => typeof note === "string"),
+    notes: notes.filter((each) => typeof each === "string"),
   };
 }
 

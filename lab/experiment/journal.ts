@@ -101,7 +101,7 @@ export function questionsOf(given: SettingValues, base: RobotScenario, scope: un
   });
 }
 
-/** A row as a line has it. Release 0.2.0 and older have a `curve` instead of its `changes`. */
+/** A row as a line has it. Older journals have a `curve` instead of its `changes`. */
 type StoredRow = ExperimentRow & { readonly changes?: CurveChanges };
 
 type BatchKeys = Pick<RunBatch, "key" | "keyFor">;
@@ -282,11 +282,8 @@ export class RowJournal {
     this.#remember(id, row, append(this.#path, `${JSON.stringify({ id, questions, ...row })}\n`));
   }
 
-  #remember(
-    id: string,
-    { curve, changes = curve && changesOf(curve), arrays: _, ...row }: StoredRow,
-    span?: LineSpan,
-  ): void {
+  #remember(id: string, stored: StoredRow, span?: LineSpan): void {
+    const { curve, changes = curve && changesOf(curve), arrays: _, ...row } = stored;
     this.#rows.set(id, row);
     if (changes && span) this.#curves.set(id, { ...span, repeats: countRepeats(changes) });
   }
