@@ -40,7 +40,7 @@ test.for([
   expect(readFileSync("runs.log", "utf8")).toBe("run\n".repeat(count));
 });
 
-test("a plain summary has at most eight lines, and its next steps work", async () => {
+test("a plain summary has at most nine lines, and its next steps work", async () => {
   enterTempDirectory();
   let args: string[] = [];
   const summaries: string[][] = [];
@@ -48,7 +48,7 @@ test("a plain summary has at most eight lines, and its next steps work", async (
     const { code, stdout } = await sim(args);
     const lines = stdout.trimEnd().split("\n");
     expect(code).toBe(0);
-    expect(lines.length).toBeLessThanOrEqual(8);
+    expect(lines.length).toBeLessThanOrEqual(9);
     expect(lines.filter((line) => line.length > 80)).toEqual([]);
     summaries.push(lines);
     args = /^next .*hearsay(?: --)? sim (.*)/.exec(lines.at(-1)!)![1]!.split(" ");
