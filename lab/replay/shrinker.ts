@@ -78,11 +78,13 @@ function isWorseVariant(
   { scenario, outcome }: FailingScenario<RobotScenario>,
   best: FailingScenario<RobotScenario>,
 ): boolean {
-  const sizeOf = ({ robots, words, copies, plan }: RobotScenario): number =>
-    robots + words + copies + plan.rules.length;
   if (scenario.seed === best.scenario.seed || sizeOf(scenario) < sizeOf(best.scenario))
     return false;
   return outcome.events >= best.outcome.events;
+}
+
+function sizeOf({ robots, words, copies, plan }: RobotScenario): number {
+  return robots + words + copies + plan.rules.length;
 }
 
 /** An observer may be complaining that its latest order has had no effect, which would be no bug. */

@@ -5,7 +5,7 @@
  * @module
  */
 import { capitalize, formatThousands, pluralize, quote } from "../../lib/format.ts";
-import { type AimedFault, FaultOrders } from "../../lib/gossip/aimed_faults.ts";
+import type { AimedFault } from "../../lib/gossip/aimed_faults.ts";
 import { describeStreamEnd, publishAtMs } from "../../lib/gossip/deliveries.ts";
 import { cumulativeSteps, percentileOf, PERCENTILES } from "../../lib/gossip/distribution.ts";
 import {
@@ -29,6 +29,7 @@ import {
   type RunSchedule,
   wordCountOf,
 } from "./choice.ts";
+import { FaultOrders } from "./fault_orders.ts";
 import type { ObserverContext, ProtocolObserver } from "./types.ts";
 import { ProtocolError } from "./runner.ts";
 

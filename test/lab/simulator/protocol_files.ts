@@ -47,6 +47,13 @@ export function runFile(
     steps.push(step);
     if (step.kind === "reported") reports[step.robot] = JSON.parse(step.report);
   };
-  const outcome = simulate(plan.series.base, { protocolModule, recorder, recordsReports: true });
-  return { outcome, steps, reports, observation: outcome.result!.observation! };
+  /** The times at which r1 was drawn, and its values. */
+  const shown: [atMs: number, value: unknown][] = [];
+  const outcome = simulate(plan.series.base, {
+    protocolModule,
+    recorder,
+    recordsReports: true,
+    onShown: (atUs, robot, { value }) => robot === 1 && shown.push([atUs / 1000, value]),
+  });
+  return { outcome, steps, reports, shown, observation: outcome.result!.observation! };
 }

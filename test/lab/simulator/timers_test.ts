@@ -86,6 +86,16 @@ describe("timers", () => {
     expect(stepsOf(ticking, "ticked")).toHaveLength(20);
   });
 
+  test("let the picture of a robot without ticks follow its last input", () => {
+    const file = logging(`let count = 0;
+      for (let i = 0; i < 200; i++) robot.after(i < 100 ? 9 * i : 850, () => (count += 1));
+      handlers.show = () => ({ value: count })`);
+    const { shown } = runFile(file);
+    // The limit for one round cuts only the burst, whose result appears within a round.
+    expect(shown.filter(([atMs]) => atMs < 850)).toHaveLength(1 + 95);
+    expect(shown.at(-1)).toEqual([expect.toSatisfy((atMs: number) => atMs <= 950), 200]);
+  });
+
   test("leave no events behind when a long timeout is reset many times", () => {
     const file = logging(`let cancel;
       const step = () => { cancel?.(); cancel = robot.after(500, () => {}); robot.after(1, step); };
@@ -106,10 +116,7 @@ describe("timers", () => {
     ["try { robot.after(5) } catch {}", "after(delayMs, callback) needs a function, got undefined"],
     ["const f = () => { robot.after(1, f); robot.after(1, f); }; f()", "more than 10,000 timers"],
     ["robot.after(5, () => missing)", "failed on r1: missing is not defined"],
-    [
-      "handlers.show = () => {}; log.toJSON = () => robot.after(1, () => {})",
-      "report must not set timers",
-    ],
+    ["log.toJSON = () => robot.after(1, () => {})", "report must not set timers"],
     ["log.toJSON = robot.after(500, () => {})", "report must not cancel timers"],
     ["log.toJSON = () => robot.persist(1)", "report must not persist"],
     ["robot.persist()", "persist needs a JSON value, got undefined"],

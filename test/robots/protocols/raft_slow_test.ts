@@ -44,27 +44,27 @@ function expectAgreement(...[parameters, settings, ...figures]: (typeof REFERENC
     expect(Math.abs(ours[i]! / figures[i]! - 1), ours.join(", ")).toBeLessThan(tolerance);
 }
 
+const swarm = (protocol: string, seeds: string, ...more: string[]) =>
+  hearsayInProcess([
+    "sim",
+    "--protocol",
+    protocol,
+    "--robots",
+    "5",
+    "--swarm",
+    "--seeds",
+    seeds,
+    "--jobs",
+    "1",
+    ...more,
+  ]);
+
 describe("Raft's election", () => {
   test("agrees with the reference for timeouts of 150 to 175 ms", () => {
     expectAgreement(...REFERENCE[0]!);
   });
 
   test.each(REFERENCE.slice(1))("agrees with the reference for %s and %j", LONG, expectAgreement);
-
-  const swarm = (protocol: string, seeds: string, ...more: string[]) =>
-    hearsayInProcess([
-      "sim",
-      "--protocol",
-      protocol,
-      "--robots",
-      "5",
-      "--swarm",
-      "--seeds",
-      seeds,
-      "--jobs",
-      "1",
-      ...more,
-    ]);
 
   test("elects no two leaders in a term in 2,000 swarm seeds", async () => {
     const { code, stdout } = await swarm("raft", "2000");
