@@ -11,6 +11,7 @@ import { eventually } from "../../support/eventually.ts";
 import { openRedis, redisUrl, startRedis } from "../../support/redis.ts";
 import { startRedisProxy } from "../../support/redis_proxy.ts";
 import { startCluster } from "../../support/redis_topologies.ts";
+import { LONG, runs } from "../../support/runs.ts";
 import { finish, protocolWith, setUp } from "./fixture.ts";
 
 /** Robots count, and announce each number. The run is done once r1 has had `lives`, and been heard. */
@@ -182,6 +183,28 @@ test.each([1, 2])(
     }));
     const options = `--robots 2 --robots-per-process ${size} --faults ${JSON.stringify({ rules })}`;
     expect(await finish(run(`--protocol p.js ${options}`))).toMatchObject(HOLDS);
+  },
+);
+
+test(
+  "Raft elects no two leaders through kills of the leader and a pause of Redis",
+  LONG,
+  async () => {
+    const kills = runs(12, 100);
+    const { url } = await startRedis();
+    const { run, store } = await setUpCounter(url);
+    const running = run(
+      `--protocol raft:kills=${kills}:downMs=500:rounds=6000 --robots 5 --redis ${url}`,
+    );
+    await eventually(async () => (await store.roster.lastGeneration(robotId("r5"))) > 1);
+    await store.redis.call("CLIENT", "PAUSE", COMMAND_TIMEOUT_MS + 1000, "ALL");
+    const { restarts, observation, caveats, ...result } = await finish(running, 3);
+    expect([result, caveats[0]]).toMatchObject([HOLDS, { code: "outage" }]);
+    expect(caveats.map(({ code }) => code)).not.toContain("death");
+    expect(observation!.faults!.filter((each) => each.happenedAtMs).length).toBeGreaterThanOrEqual(
+      kills,
+    );
+    expect(restarts).toBeGreaterThanOrEqual(kills - 1);
   },
 );
 
