@@ -14,7 +14,7 @@ import { hearsay, onSharedRedis, tempDirectory } from "../support/hearsay.ts";
 import { freshRun, redisUrl } from "../support/redis.ts";
 
 /** Fields whose contents are not results, but stored settings, or statistics by measurement or status. */
-const OPAQUE = new Set(["config", "plan", "estimates", "statuses"]);
+const OPAQUE = new Set(["config", "plan", "estimates", "distributions", "statuses"]);
 
 const PARTS = ["measurements", "deliveries", "observation"] as const;
 

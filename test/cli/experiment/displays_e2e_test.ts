@@ -101,7 +101,7 @@ test("every display marks what a short cool-down has cut off", async () => {
 
 test("the table of a stream starts with the cost that --measure names", async () => {
   const { table } = await displays("--robots 2 --publish-every 1s --measure bytes_per_delivery");
-  expect(table).toMatch(/measured +bytes_per_delivery +bytes_per_delivery: median/);
+  expect(table).toMatch(/measured +bytes_per_delivery +median +p95 +p99 +delivered/);
 });
 
 test.for([

@@ -50,7 +50,7 @@ test("every display has the percentiles of all runs, also after resuming with ot
   const [median, p95, p99] = [50, 95, 99].map((percent) => recount(rows, "spread", percent));
   expect(spread).toEqual({ median, p95, p99, runs: 333, runsWithoutValue: 0 });
   expect(summaryLines(summary, {}).join("\n")).toMatch(
-    /wait_ms: median +p95 +p99.*\n.* 137 +911 +911/,
+    /wait_ms +median +p95 +p99.*\n.* 137 +911 +911/,
   );
   expect(readFileSync(join(cwd, "out.html"), "utf8")).toContain("137 / 911 / 911");
 
