@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
+import { byTier, everyNth } from "../../support/runs.ts";
 import { finish, setUp } from "./fixture.ts";
 
 /**
@@ -64,31 +65,40 @@ const PLACES = {
 /** The error of the processes' clocks, which they take from Redis. */
 const CLOCK_MS = 20;
 
-test.each(
-  Object.keys(PLACES).flatMap((place) => [
-    [{ kind: "crash", robot: 1 }, place, 2],
-    [{ kind: "pause", robot: 1 }, place, 1],
-    [{ kind: "crash-amnesia", robot: 1 }, place, 1],
-    [{ kind: "partition", groups: [[1]] }, place, 1],
-  ]) as [{ kind: string }, keyof typeof PLACES, number][],
-)("%j silences a robot on %s from the reported time on", async (order, place, lives) => {
-  const { run, start, name, cwd } = await setUp(ordering([{ ...order, forMs: 1500, inMs: 700.5 }]));
-  const running = run(`--protocol p.js --robots 2 --runs-dir runs ${PLACES[place]}`);
-  if (place === "another host") start(`host ${name} --protocol p.js --hosted 2 --wait 5m`);
-  const { observation, faultHistory, status } = await finish(running);
-  const { values, faults } = observation!;
-  const { atMs, happenedAtMs } = faults![0]!;
-  expect([status, faults]).toMatchObject(["passed", [{ ...order, index: 0 }]]);
-  expect(values).toMatchObject({ lives, seenAtMs: happenedAtMs });
-  expect(happenedAtMs).toBeGreaterThanOrEqual(atMs);
-  expect(values["silentFromMs"]).toBeLessThan(happenedAtMs! + CLOCK_MS);
-  expect(values["silentToMs"]).toBeGreaterThan(happenedAtMs! + 1500 - CLOCK_MS);
-  expect(faultHistory).toMatchObject([{ what: expect.stringContaining(`aimed ${order.kind} of`) }]);
-  expect(Math.abs(faultHistory[0]!.fromMs - happenedAtMs!)).toBeLessThan(CLOCK_MS);
-  expect(faultHistory[0]!.toMs).toBeGreaterThan(happenedAtMs! + 1500 - CLOCK_MS);
-  const record = JSON.parse(readFileSync(join(cwd, "runs", name, "run.json"), "utf8"));
-  expect(record.result.observation.faults).toEqual(faults);
-});
+const CASES = Object.keys(PLACES).flatMap((place) => [
+  [{ kind: "crash", robot: 1 }, place, 2],
+  [{ kind: "pause", robot: 1 }, place, 1],
+  [{ kind: "partition", groups: [[1]] }, place, 1],
+  [{ kind: "crash-amnesia", robot: 1 }, place, 1],
+]) as [{ kind: string }, keyof typeof PLACES, number][];
+
+for (const [rows, tier] of byTier(...everyNth(3, CASES)))
+  test.each(rows)(
+    "%j silences a robot on %s from the reported time on",
+    tier,
+    async (order, place, lives) => {
+      const { run, start, name, cwd } = await setUp(
+        ordering([{ ...order, forMs: 1500, inMs: 700.5 }]),
+      );
+      const running = run(`--protocol p.js --robots 2 --runs-dir runs ${PLACES[place]}`);
+      if (place === "another host") start(`host ${name} --protocol p.js --hosted 2 --wait 5m`);
+      const { observation, faultHistory, status } = await finish(running);
+      const { values, faults } = observation!;
+      const { atMs, happenedAtMs } = faults![0]!;
+      expect([status, faults]).toMatchObject(["passed", [{ ...order, index: 0 }]]);
+      expect(values).toMatchObject({ lives, seenAtMs: happenedAtMs });
+      expect(happenedAtMs).toBeGreaterThanOrEqual(atMs);
+      expect(values["silentFromMs"]).toBeLessThan(happenedAtMs! + CLOCK_MS);
+      expect(values["silentToMs"]).toBeGreaterThan(happenedAtMs! + 1500 - CLOCK_MS);
+      expect(faultHistory).toMatchObject([
+        { what: expect.stringContaining(`aimed ${order.kind} of`) },
+      ]);
+      expect(Math.abs(faultHistory[0]!.fromMs - happenedAtMs!)).toBeLessThan(CLOCK_MS);
+      expect(faultHistory[0]!.toMs).toBeGreaterThan(happenedAtMs! + 1500 - CLOCK_MS);
+      const record = JSON.parse(readFileSync(join(cwd, "runs", name, "run.json"), "utf8"));
+      expect(record.result.observation.faults).toEqual(faults);
+    },
+  );
 
 test.each([1, 2])("an order for a robot that is down is skipped (%i per process)", async (size) => {
   const crash = { kind: "crash", robot: 1, forMs: 1500, inMs: 700 };

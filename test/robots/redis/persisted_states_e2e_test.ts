@@ -8,6 +8,8 @@ import { makeProcess } from "../process/fixture.ts";
 
 const r1 = robotId("r1");
 
+const stateOf = (robot: string): string => JSON.stringify(`${robot} é`.repeat(100));
+
 async function setUp(group = r1) {
   const { store } = await makeProcess("r1");
   const start = async (): Promise<PersistedStates> => {
@@ -54,7 +56,6 @@ test("an erasure refuses the killed process's writes, and spares those of its su
 test("the states of a large group take several commands, and are all loaded again", async () => {
   const group = robotId("r1-r3000");
   const { start } = await setUp(group);
-  const stateOf = (robot: string): string => JSON.stringify(`${robot} é`.repeat(100));
   const states = await start();
   for (const robot of membersOf(group)) states.set(robot, stateOf(robot));
   expect(await states.stored).toBe(true);
