@@ -155,7 +155,7 @@ export const robotScenario = z
       heal: z.boolean("true or false").exactOptional(),
       skippedTicks: z.array(skippedTick, "an array").readonly().exactOptional(),
       skippedFaults: z.array(integer(0, COUNT_MAX), "an array").readonly().exactOptional(),
-      keepsDurableState: z.literal(true).exactOptional(),
+      erasesDurableState: z.literal(true).exactOptional(),
     },
     "an object",
   )

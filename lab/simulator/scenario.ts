@@ -90,12 +90,12 @@ export interface RobotScenario extends Scenario, PlainSettings<"simulated"> {
   /** The indexes of the observer's faults that the shrinker has removed. @default [] */
   readonly skippedFaults?: readonly number[];
   /**
-   * Whether `crash-amnesia` erases only a robot's share. A swarm sets this when it draws such a rule,
-   * because a protocol may rely on what it has persisted.
+   * Whether `crash-amnesia` is meant to erase what a protocol has persisted, as in a user's plan. The rules
+   * that a swarm draws concern only the shares, because a protocol may rely on its disk.
    *
    * @default false
    */
-  readonly keepsDurableState?: true;
+  readonly erasesDurableState?: true;
 }
 
 /**

@@ -131,12 +131,7 @@ export function swarmScenario(
   if (crashStop >= 0 && !canApplyCrashes(plan, { ...base, seed }))
     plan.rules.splice(base.plan.rules.length + crashStop, 1);
   const scenario = prolonged({ ...base, ...settings, protocol, seed, plan }, lateRounds);
-  const keepsDurableState = !isAntiEntropy(protocol) && kinds.includes("crash-amnesia");
-  return {
-    ...scenario,
-    ...(keepsDurableState && { keepsDurableState }),
-    convergenceRoundsMax: roundsAllowed(scenario),
-  };
+  return { ...scenario, convergenceRoundsMax: roundsAllowed(scenario) };
 }
 
 /** Says when the faults of a swarm end, as a whole line: `faults end after ..., depending on the seed`. */
