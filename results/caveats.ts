@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { describeIdleOrders } from "../lib/gossip/aimed_faults.ts";
 import { formatDuration, formatList, formatThousands, pluralize } from "../lib/format.ts";
 import { describeMissingReports } from "../lib/gossip/observation.ts";
 import { describeCongestion } from "../lib/gossip/network.ts";
@@ -242,7 +243,7 @@ export const CAVEATS = {
       !result.deliveries.hasEndedEarly &&
       result.payloadMessages === 0 && [
         'no word was ever sent, although onMessage gets each new word in a message named "publish"',
-        "send it on from there",
+        "send it on from there, or let the run last until the protocol does",
       ],
   },
   "undelivered-words": {
@@ -330,6 +331,8 @@ function adviseOnIdleRule(
   const { plan, protocol } = setup!;
   if (plan.rules.some((rule) => rule.kind === "crash-stop" && describeRule(rule) === text))
     return "the fraction is less than one robot, or the run ends before the crash";
+  if (text === describeIdleOrders(["crash-amnesia"], {})[0] && hasWords(setup!))
+    return "it spares a robot that holds the last copy of a word";
   if (!hasWinner(setup!)) return "make it earlier or more likely, or the run longer";
   const isExperiment = real ? purpose !== "secret" : simulated?.coverageMs !== undefined;
   if (isExperiment)
@@ -440,7 +443,9 @@ function findBrokenPromise(run: RunFacts, option: Spelling): Finding | Absent {
   )
     return undefined;
   if (!part.isCutOff) return diedOutFinding;
-  if (real.result.payloadMessages === 0) return [`${broken}: it sent no word, and ${missed}`];
+  // A timer may still be holding the words back.
+  if (real.result.payloadMessages === 0 && !real.hasTimers)
+    return [`${broken}: it sent no word, and ${missed}`];
   return deadlineShare(run) > 1 && [`${broken} by the simulator's deadline: ${missed}`];
 }
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { idleOrdersOf } from "../lib/gossip/aimed_faults.ts";
 import { describeRule } from "../lib/faults/describe.ts";
 import type { FaultPlan } from "../lib/faults/plan.ts";
 import type { WordStream } from "../lib/gossip/deliveries.ts";
@@ -68,6 +69,8 @@ export interface RealFacts {
   readonly damage: readonly Damage[];
   /** Whether robots were killed, paused or slowed down on purpose. */
   readonly hasProcessFaults: boolean;
+  /** Whether the protocol has set any timer. */
+  readonly hasTimers?: boolean;
   /** Whether the machine has delayed many of the protocol's timers. Faults do not count. */
   readonly hasLateTimers?: boolean;
   /** Number of the lost messages whose recipient had crashed for good. */
@@ -95,5 +98,6 @@ export interface SweepFacts {
 /** Returns the facts of a simulated run of the robots. */
 export function simulatedFacts(setup: RunSetup, simulated: SimulationOutcome): RunFacts {
   const neverFired = setup.plan.rules.filter((_, i) => !simulated.fired[i]).map(describeRule);
+  neverFired.push(...idleOrdersOf(simulated.result?.observation?.faults));
   return { setup, simulated, result: simulated.result, neverFired };
 }

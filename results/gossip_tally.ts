@@ -4,7 +4,12 @@
  *
  * @module
  */
-import { type AimedFaultCounts, countAimedFaults } from "../lib/gossip/aimed_faults.ts";
+import {
+  type AimedFaultCounts,
+  countAimedFaults,
+  describeIdleOrders,
+  type FaultOrder,
+} from "../lib/gossip/aimed_faults.ts";
 import { describeReading } from "../lib/gossip/measurements.ts";
 import { formatObserved } from "../lib/gossip/observation.ts";
 import type { RunVerdict } from "../lib/gossip/result.ts";
@@ -55,6 +60,7 @@ export class GossipTally extends Tally implements JudgedTally {
   /** Number of runs that ended with each answer of the observer. */
   readonly answers = new Map<string, number>();
   readonly #options: GossipTallyOptions;
+  readonly #orderedKinds = new Set<FaultOrder["kind"]>();
   readonly #caveats = new CaveatCounts();
   #counts = { endings: {}, messages: { sent: 0 }, payloadMessages: 0 };
   /** The means of the runs without a violation, which would have cut them short. */
@@ -114,6 +120,7 @@ export class GossipTally extends Tally implements JudgedTally {
     this.#counts = sumOf(this.#counts, { ...counts, endings: { [ending.kind]: 1 } });
     if (observation?.faults)
       this.aimedFaults = sumOf(this.aimedFaults, countAimedFaults(observation.faults));
+    for (const { kind } of observation?.faults ?? []) this.#orderedKinds.add(kind);
     if (diedOut) this.runsDiedOut += 1;
     if (diedOut?.components) this.runsDisconnected += 1;
     if (simulated.violations.length > 0) return;
@@ -137,7 +144,12 @@ export class GossipTally extends Tally implements JudgedTally {
       runsLeftOut: runs > 1 ? failures : 0,
       idleKinds: isSwarm ? this.idleKinds : [],
     };
-    const neverFired = isReplay ? [] : this.idleRules(setup.plan);
+    const neverFired = isReplay
+      ? []
+      : [
+          ...this.idleRules(setup.plan),
+          ...describeIdleOrders(this.#orderedKinds, this.aimedFaults),
+        ];
     return { setup, purpose, sweep, neverFired, simulated, result: simulated?.result };
   }
 

@@ -65,9 +65,11 @@ export class ObservationLoop {
 
   onEvent({ kind, robot, generation, atMs, cause, durationMs }: HearsayEvent): void {
     // A host notices the exit a little later than its kill.
-    if (kind !== "died" && (cause !== "aimed" || durationMs)) return;
+    if (kind !== "died" && cause !== "aimed") return;
     const sinceStartMs = (atMs ?? 0) - (this.#options.monitor.startedAtMs ?? Infinity);
-    this.#assembler.recordExit(robot as RobotId, generation ?? 0, sinceStartMs);
+    if (kind !== "died" && durationMs)
+      this.#assembler.recordPause(robot as RobotId, sinceStartMs, durationMs);
+    else this.#assembler.recordExit(robot as RobotId, generation ?? 0, sinceStartMs);
   }
 
   /** Adds the rounds so far to the event stream. @throws Error if Redis is unavailable. */

@@ -49,6 +49,8 @@ interface ProcessReports {
   readAtMs: number;
   /** The time for which rounds have waited since anything arrived from it. */
   silentMs: number;
+  /** The latest pause that the observer has ordered, during which waiting would be in vain. */
+  pause?: { readonly fromMs: number; readonly untilMs: number };
 }
 
 /** All times count from time zero. */
@@ -124,6 +126,12 @@ export class RoundAssembler {
     process.exitsMs.set(generation, atMs);
   }
 
+  /** Records that the observer has paused a process. Like `recordExit`, it ignores any other name. */
+  recordPause(group: RobotId, fromMs: number, forMs: number): void {
+    const process = this.#processes.get(group);
+    if (process) process.pause = { fromMs, untilMs: fromMs + forMs };
+  }
+
   /** Returns a round, or `undefined` if it must wait. Earlier rounds are discarded. */
   assemble(round: number): AssembledRound | undefined {
     const pieces = [];
@@ -143,7 +151,7 @@ export class RoundAssembler {
   }
 
   #choose(process: ProcessReports, round: number): Snapshot | "down" | "wait" {
-    const { endMs, snapshots, exitsMs, isExpected, readAtMs, silentMs } = process;
+    const { endMs, snapshots, exitsMs, isExpected, readAtMs, silentMs, pause } = process;
     const timeMs = this.#timeOf(round);
     const waitedMs = Math.min(silentMs, readAtMs - timeMs);
     if (timeMs >= endMs) return "down";
@@ -160,6 +168,7 @@ export class RoundAssembler {
       if (isExpected && !isPresumedGone) return "wait";
       return waitedMs < RESTART_NOTICE_MS ? "wait" : "down";
     }
+    if (pause && timeMs > pause.fromMs && timeMs < pause.untilMs && readAtMs >= timeMs) return last;
     // As far as is known, it was up. If it has exited since, only a replacement can still report.
     const silenceMsMax = timeMs === this.#lengthMs ? LAST_SILENCE_MS_MAX : SILENCE_MS_MAX;
     const waitMs = exitsMs.has(last.generation) ? RESTART_NOTICE_MS : silenceMsMax;

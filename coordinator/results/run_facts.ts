@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { idleOrdersOf } from "../../lib/gossip/aimed_faults.ts";
 import {
   describeDieOut,
   describeOverload,
@@ -95,7 +96,10 @@ export function factsOf(finished: FinishedRun): RealRunFacts {
     setup: setupOf(finished, finished.plan),
     purpose: tally.hasWinner && !finished.isExperiment ? "secret" : undefined,
     result,
-    neverFired: requested.filter((rule) => !tally.fired.has(rule)),
+    neverFired: [
+      ...requested.filter((rule) => !tally.fired.has(rule)),
+      ...idleOrdersOf(result.observation?.faults),
+    ],
     crash: end.cause === "protocol-error" ? end.reason : finished.protocolError,
     real: {
       result,
@@ -106,6 +110,7 @@ export function factsOf(finished: FinishedRun): RealRunFacts {
       absent,
       damage: tally.damage,
       hasProcessFaults: tally.processFaults.size > 0,
+      hasTimers: tally.hasTimers,
       hasLateTimers: tally.timers.describeLateness() !== undefined,
       sentToCrashed: tally.fired.get(RECIPIENT_CRASHED) ?? 0,
       errors: errorsOf(finished),

@@ -51,6 +51,24 @@ export function countAimedFaults(records: readonly AimedFaultRecord[] = []): Aim
   return counts;
 }
 
+/** Names each kind of fault that was ordered, but never happened. */
+export function describeIdleOrders(
+  kinds: Iterable<FaultOrder["kind"]>,
+  counts: AimedFaultCounts,
+): string[] {
+  return [...new Set(kinds)].flatMap((kind) =>
+    counts[kind] ? [] : `a ${kind} that the observer ordered`,
+  );
+}
+
+/** Does the same for the records of one run. */
+export function idleOrdersOf(records: readonly AimedFaultRecord[] = []): string[] {
+  return describeIdleOrders(
+    records.map(({ kind }) => kind),
+    countAimedFaults(records),
+  );
+}
+
 /** Returns the phrases of a summary, given the counts of all runs, and the records if there is one run. */
 export function describeAimedFaults(
   counts: AimedFaultCounts,

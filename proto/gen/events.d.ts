@@ -59,6 +59,7 @@ export namespace hearsay {
             lateTimers: number;
             timersLateMs: number;
             plan: string;
+            hasTimers: boolean;
             static encode(m: hearsay.v1.Event.$Properties, w?: $protobuf.Writer): $protobuf.Writer;
             static decode(r: ($protobuf.Reader|Uint8Array), l?: number): hearsay.v1.Event & hearsay.v1.Event.$Shape;
         }
@@ -114,6 +115,7 @@ export namespace hearsay {
                 lateTimers?: (number|null);
                 timersLateMs?: (number|null);
                 plan?: (string|null);
+                hasTimers?: (boolean|null);
                 $unknowns?: Uint8Array[];
             }
             type $Shape = {
@@ -166,6 +168,7 @@ export namespace hearsay {
               lateTimers?: number|null;
               timersLateMs?: number|null;
               plan?: string|null;
+              hasTimers?: boolean|null;
               $unknowns?: Uint8Array[];
             };
         }

@@ -80,6 +80,7 @@ export const hearsay = $root.hearsay = (() => {
              * @property {number|null} [lateTimers] Event lateTimers
              * @property {number|null} [timersLateMs] Event timersLateMs
              * @property {string|null} [plan] Event plan
+             * @property {boolean|null} [hasTimers] Event hasTimers
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -143,6 +144,7 @@ export const hearsay = $root.hearsay = (() => {
              *   lateTimers?: number|null;
              *   timersLateMs?: number|null;
              *   plan?: string|null;
+             *   hasTimers?: boolean|null;
              *   $unknowns?: Array.<Uint8Array>;
              * }} hearsay.v1.Event.$Shape
              */
@@ -566,6 +568,14 @@ export const hearsay = $root.hearsay = (() => {
             Event.prototype.plan = "";
 
             /**
+             * Event hasTimers.
+             * @member {boolean} hasTimers
+             * @memberof hearsay.v1.Event
+             * @instance
+             */
+            Event.prototype.hasTimers = false;
+
+            /**
              * Encodes the specified Event message. Does not implicitly {@link hearsay.v1.Event.verify|verify} messages.
              * @function encode
              * @memberof hearsay.v1.Event
@@ -695,6 +705,8 @@ export const hearsay = $root.hearsay = (() => {
                     w.uint32(/* id 49, wireType 1 =*/393).double(m.timersLateMs);
                 if (m.plan != null && $Object.hasOwnProperty.call(m, "plan") && m.plan !== "")
                     w.uint32(/* id 50, wireType 2 =*/402).string(m.plan);
+                if (m.hasTimers != null && $Object.hasOwnProperty.call(m, "hasTimers") && m.hasTimers !== false)
+                    w.uint32(/* id 51, wireType 0 =*/408).bool(m.hasTimers);
                 if (m.$unknowns != null && $Object.hasOwnProperty.call(m, "$unknowns"))
                     for (var i = 0; i < m.$unknowns.length; ++i)
                         w.raw(m.$unknowns[i]);
@@ -1191,6 +1203,15 @@ export const hearsay = $root.hearsay = (() => {
                                 m.plan = v;
                             else
                                 delete m.plan;
+                            continue;
+                        }
+                    case 51: {
+                            if (u !== 0)
+                                break;
+                            if (v = r.bool())
+                                m.hasTimers = v;
+                            else
+                                delete m.hasTimers;
                             continue;
                         }
                     }

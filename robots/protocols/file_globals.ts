@@ -18,6 +18,7 @@ const NO_CLASSES = { __proto__: null };
 
 const USE_RANDOM = "use robot.random()";
 const USE_TICKS = "read robot.nowMs, and act in onTick or with robot.after";
+const USE_CANCEL = "call the function that robot.after has returned";
 const USE_ARGUMENTS = "use only the robot, parameters and variables";
 
 /** The globals that a protocol cannot use, and what it should do instead. */
@@ -29,6 +30,8 @@ const FORBIDDEN_GLOBALS = {
   setTimeout: USE_TICKS,
   setInterval: USE_TICKS,
   setImmediate: USE_TICKS,
+  clearTimeout: USE_CANCEL,
+  clearInterval: USE_CANCEL,
   queueMicrotask: USE_TICKS,
   Promise: USE_TICKS,
   fetch: USE_ARGUMENTS,

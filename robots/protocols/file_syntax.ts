@@ -366,6 +366,6 @@ function problemOf(node: AnyNode): string | undefined {
     ("async" in node && node.async) ||
     ("await" in node && node.await)
   )
-    return "async and await are not allowed; to act later, check robot.nowMs in onTick";
+    return "async and await are not allowed; to act later, use robot.after";
   return undefined;
 }

@@ -144,7 +144,7 @@ test("gives one warning for violations in different rounds", async () => {
     "In 10 of 10 runs: a remark",
   ]);
   expect(summaryLines(summary, {}).join(" ")).toMatch(
-    /counts ticks.*only the observer's invariants/,
+    /miss rounds.*only the observer's invariants/,
   );
 });
 

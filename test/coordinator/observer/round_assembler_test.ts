@@ -92,3 +92,11 @@ test("does not wait for a process that has crashed for good", () => {
   expect(show(0, 1)).toEqual(["0", "down"]);
   expect(assembler.awaited(1)).toEqual([]);
 });
+
+test("does not wait for a process while the observer has paused it, even in the last round", () => {
+  const { assembler, report, wait, show } = setUp();
+  report(0);
+  assembler.recordPause(R1, 150, 10_000);
+  wait(0);
+  expect(show(1, 2, 99)).toEqual(["wait", "0?", "0?"]);
+});

@@ -143,3 +143,19 @@ test("an error in a timer ends the run", async () => {
   const { code, stderr } = await run("--protocol p.js --robots 2").finished;
   expect([code, stderr]).toEqual([2, expect.stringContaining("boom")]);
 });
+
+test("a timer that still holds the words back breaks no promise", async () => {
+  const { run } = await setUp({
+    "p.js": `export default {
+      promisesConvergence: true,
+      start: (robot) => ({
+        onMessage({ learned: words }) {
+          robot.after(60_000, () => robot.send(3 - robot.id, "word", { words }));
+        },
+      }),
+    };`,
+  });
+  const stream = "--publish-every 100ms --words 2 --warm-up 0 --cool-down 500ms";
+  const result = await finish(run(`--protocol p.js --robots 2 ${stream}`));
+  expect(result.caveats.map(({ code }) => code)).toContain("promise-unchecked");
+});

@@ -97,6 +97,26 @@ describe("aimed faults", () => {
     expect(run).toThrow(message);
   });
 
+  test.each([
+    ["sim", "--seeds", "1"],
+    ["sim", "--seeds", "3"],
+    ["experiment", "--seeds", "3"],
+  ])("make %s %s %s inconclusive if a kind never happens", async (...command) => {
+    const faults = `[{ kind: "pause", robot: 1, forMs: 1 }, { kind: "crash", robot: 1, atMs: 5000, forMs: 1 }]`;
+    const args = [
+      ...command,
+      "--protocol",
+      logging("", inRound1(faults, "x: 1")),
+      "--jobs",
+      "1",
+      "--json",
+    ];
+    const { code, stdout } = await hearsayInProcess(args, { cwd: tempDirectory() });
+    expect(stdout).toContain("never fired: a crash that the observer ordered");
+    expect(stdout).not.toContain("a pause that");
+    expect(code).toBe(3);
+  });
+
   test("are counted in the summary of a run and of a sweep", async () => {
     const faults = `[{ kind: "crash", robot: 1, forMs: 500 }, { kind: "pause", robot: 1, forMs: 1 },
       { kind: "partition", groups: [[1]], forMs: 1 }]`;
@@ -143,6 +163,24 @@ describe("a failure", () => {
       start: (robot) => ({ report: () => robot.id }),
       observe: (_, { rounds }) => (_, round) => ({ violation: round === rounds && "no agreement" })`);
     expect((await replayOf(file)).stdout).toContain("observer at 3,000 ms");
+  });
+
+  test("names the clock fault that it needs", async () => {
+    const file = logging(
+      'robot.after(500, () => note("a"))',
+      '({ violation: round < 5 && reports.get(1).length > 0 && "early" })',
+    );
+    const faults = '{"rules":[{"kind":"clock-drift","rate":2}]}';
+    expect((await replayOf(file, "--faults", faults)).stdout).toMatch(
+      /^fault: run the clocks .* 2 times as fast$/m,
+    );
+  });
+
+  test("says that gossip has died out if nothing can happen after the deadline either", async () => {
+    const file = protocolFile(
+      `promisesConvergence: true, start: () => ({ report: () => 0 }), observe: () => () => ({})`,
+    );
+    expect((await replayOf(file)).stdout).toMatch(/violation reproduced: .*gossip died out/);
   });
 
   test("has a trace with timers, writes and changed reports, which ends with all reports", async () => {

@@ -119,6 +119,10 @@ describe("timers", () => {
     ["log.toJSON = () => robot.after(1, () => {})", "report must not set timers"],
     ["log.toJSON = robot.after(500, () => {})", "report must not cancel timers"],
     ["log.toJSON = () => robot.persist(1)", "report must not persist"],
+    ["clearTimeout(robot.after(5, () => {}))", "call the function that robot.after has returned"],
+    ["robot.after(5, () => {}, 7)", "passes no arguments to its callback"],
+    ["robot.persist('term', 5)", "persist takes one value"],
+    ["robot.restore('term')", "restore takes no key"],
     ["robot.persist()", "persist needs a JSON value, got undefined"],
     [
       "robot.persist({ votes: new Set() })",
