@@ -251,18 +251,27 @@ test("the example of each built-in protocol works", async () => {
     /^error +\S+e-7 /m,
     /^dead_links +0 .* 0 to 2,\d+/m,
     /^All 31 survivors declared r30 dead within/,
+    /^155 +1000\/1000 +1,[67]\d\d ±[^]*^300 +1000\/1000 +19\d/m,
   ];
   for (const output of outputs)
     expect(await guide.start().finished).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(output),
     });
+  expect(await guide.start().finished).toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(/^smallest +3 robots.*have both won term 1$/m),
+  });
   expect(guide.isFinished).toBe(true);
 });
 
 test("the examples in the guide to writing a protocol work", async () => {
   const guide = new Tutorial("lab/writing_protocols");
-  for (const output of [/died out in 20 of 20[^]*hops\.ts:ttl=5:fanout=3/, /probability/]) {
+  for (const output of [
+    /died out in 20 of 20[^]*hops\.ts:ttl=5:fanout=3/,
+    /^ +0 +10\/10 +4 /m,
+    /probability/,
+  ]) {
     guide.saveFile();
     expect(await guide.start().finished).toMatchObject({
       code: 0,

@@ -103,9 +103,11 @@ for (const [rows, tier] of byTier(...everyNth(3, CASES)))
 test.each([1, 2])("an order for a robot that is down is skipped (%i per process)", async (size) => {
   const crash = { kind: "crash", robot: 1, forMs: 1500, inMs: 700 };
   const { run } = await setUp(ordering([[crash, { ...crash, kind: "crash-amnesia", inMs: 1200 }]]));
-  const { observation, faultHistory } = await finish(
+  const { observation, faultHistory, caveats } = await finish(
     run(`--protocol p.js --robots 2 --robots-per-process ${size}`),
+    3,
   );
+  expect(caveats[0]!.fact).toContain("never fired: a crash-amnesia that the observer ordered");
   expect(observation).toMatchObject({
     values: { lives: 2 },
     faults: [{ happenedAtMs: expect.any(Number) }, { happenedAtMs: null }],

@@ -254,7 +254,10 @@ test.for([
   [{ crash: 0.2, crashAtMs: 1000 }, "the run ends at 1 s; raise --words or --cool-down"],
   [{ copies: 5 }, "nothing would be delivered"],
   [{ robots: 1 }, "nothing would be delivered"],
-  [{ publishEveryMs: 3_600_000 }, "reduce --gossip-interval, --words, --publish-every"],
+  [
+    { publishEveryMs: 3_600_000, words: 1000 },
+    "reduce --gossip-interval, --words, --publish-every",
+  ],
 ] as const)("refuses %j", ([settings, error]) => {
   expect(() => planSimulation({ ...STREAM, ...settings })).toThrow(error);
 });
