@@ -39,6 +39,8 @@ export async function bundleBullmq(dist: string): Promise<void> {
     platform: "node",
     // The last two are the clients of backends that hearsay does not use.
     external: [/^ioredis\b/, "msgpackr-extract", "pg", "@valkey/valkey-glide"],
+    // The PostgreSQL backend would otherwise stay, although nothing imports it, and add 300 kB.
+    treeshake: { moduleSideEffects: [{ test: /[\\/]esm[\\/]postgres[\\/]/, sideEffects: false }] },
     resolve: { mainFields: ["module", "main"] },
     output: { dir, comments: false },
   });
