@@ -31,7 +31,7 @@ import {
 import { formatObserved, type RunObservation } from "../lib/gossip/observation.ts";
 import type { DeliveryMeasurements } from "../lib/gossip/deliveries.ts";
 import type { RunFacts } from "./facts.ts";
-import { summaryRows } from "./rows.ts";
+import { type SummaryRow, summaryRows } from "./rows.ts";
 import { caveatRowsBelowAnswer } from "./verdict.ts";
 
 /** With more robots than this, the ring alone no longer shows who knows how much. */
@@ -74,7 +74,10 @@ export async function reportPage(report: ReportContent): Promise<string> {
   const caveats = caveatRowsBelowAnswer(verdict);
   const paragraphs = rowElements(caveats.map(([label, text]) => [label, [text]]));
   const cause = caveats[0]?.[0] === verdict.status ? paragraphs.shift() : undefined;
-  const rows = rowElements(summaryRows(facts, verdict));
+  const rows = summaryRows(facts, verdict);
+  // The rows of a stream stand beside its chart, where the robots' loads would not fit on the screen.
+  const isBesideChart = ([label]: SummaryRow): boolean =>
+    Boolean(result?.deliveries) && label !== "per robot" && label !== "busiest";
   const data = [
     dataElement('id="metadata"', pack({ ...metadata, showsDistribution })),
     ...(words ? [dataElement('id="words"', pack(words))] : []),
@@ -96,14 +99,15 @@ export async function reportPage(report: ReportContent): Promise<string> {
       <div id="picture">
         ${hasReplay && playerElements(metadata)}
         ${result?.observation && observationElements(result.observation)}
-        ${result?.deliveries ? deliveryElements(result.deliveries, rows) : ""} ${paragraphs}
-        ${remarks.map((remark) => html`<p>${remark}</p>`)}
+        ${result?.deliveries ? deliveryElements(result.deliveries, rowElements(rows.filter(isBesideChart))) : ""}
+        ${paragraphs} ${remarks.map((remark) => html`<p>${remark}</p>`)}
         ${words && !metadata.groupSizes && html`<nav><a href="#follow">How did a ${unitOf(metadata)} reach a robot, and why so late?</a></nav>`}
         ${hasReplay ? STATUS : html`<p class="hint">${describeCounting(metadata)}, so this report has no replay of the messages.</p>`}
       </div>
       ${words && metadata.groupSizes && groupedSecretElements(metadata)}
       <h2>Measurements</h2>
-      ${figuresList(report)} ${measurementElements(report)} ${!result?.deliveries && rows}
+      ${figuresList(report)} ${measurementElements(report)}
+      ${rowElements(rows.filter((row) => !isBesideChart(row)))}
       <h2>Reproduce this run</h2>
       ${report.hosts ? html`<p id="hosts">Hosts: ${report.hosts.join(", ") || "none"}.</p>` : ""}
       <p id="network">Network: ${report.network}.</p>
