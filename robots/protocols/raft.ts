@@ -146,10 +146,15 @@ const raft: Protocol<RaftParameters, RaftData, RaftReport> = {
       }
       const downtimeMs = median(downtimes);
       const values = { downtime_ms: downtimeMs, first_leader_ms: firstMs, violation };
-      // The crash of the leader must leave a majority.
       const survivors = robotCount - (context?.crashed.size ?? 0);
-      if (survivors - (downtimes.length < kills ? 1 : 0) <= robotCount / 2)
-        return { ...values, done: true, answer: "Too few robots are left to elect a new leader" };
+      if (survivors <= robotCount / 2)
+        return { ...values, done: true, answer: "Too few robots are left to elect a leader" };
+      if (firstMs !== undefined && downtimes.length < kills && survivors - 1 <= robotCount / 2)
+        return {
+          ...values,
+          done: true,
+          answer: "A leader was elected, but too few robots are left to replace it",
+        };
       if (firstMs !== undefined && downtimes.length >= kills) {
         const answer =
           downtimeMs === undefined

@@ -66,6 +66,14 @@ describe("Raft's election", () => {
 
   test.each(REFERENCE.slice(1))("agrees with the reference for %s and %j", LONG, expectAgreement);
 
+  test.each([
+    ["--robots 2", "A leader was elected, but too few robots are left to replace it"],
+    ["--robots 4 --crash 0.5", "Too few robots are left to elect a leader"],
+  ])("says why there is no downtime with %s", async (options, answer) => {
+    const { stdout } = await hearsayInProcess(["sim", "--protocol", "raft", ...options.split(" ")]);
+    expect(stdout.split("\n")[0]).toBe(answer);
+  });
+
   test("elects no two leaders in a term in 2,000 swarm seeds", async () => {
     const { code, stdout } = await swarm("raft", "2000");
     expect(stdout).toMatch(/^violations +none$/m);
