@@ -218,7 +218,8 @@ test("a real run prints, saves and exports its curve, and its report has a worki
   const { result } = JSON.parse(read("run.json")) as { result: RunResult };
   expect(read("curve.csv")).toBe(formatCsv(curveCells(result.observation!)));
   expect(await output("export", run)).toContain(read("curve.csv"));
-  expect(await output("status", run)).toContain(`\nanswer      The overlay connects all 3 robots`);
+  // Late messages make exchanges overlap, which can split so small an overlay.
+  expect(await output("status", run)).toContain(`\nanswer      ${result.observation!.answer}\n`);
 
   const page = await openReport(join(dir, run, "report.html"));
   expect(await page.locator(".curves figure").count()).toBe(result.observation!.names.length);
