@@ -90,7 +90,7 @@ export interface RobotScenario extends Scenario, PlainSettings<"simulated"> {
   /** The indexes of the observer's faults that the shrinker has removed. @default [] */
   readonly skippedFaults?: readonly number[];
   /**
-   * Whether `crash-amnesia` is meant to erase what a protocol has persisted, as in a user's plan. The rules
+   * Whether the plan's `crash-amnesia` erases what a protocol has persisted, as in a user's plan. The rules
    * that a swarm draws concern only the shares, because a protocol may rely on its disk.
    *
    * @default false

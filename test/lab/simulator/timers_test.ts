@@ -169,6 +169,15 @@ describe("durable state", () => {
     }
   });
 
+  test("is erased by a crash-amnesia that the observer orders, with every seed", () => {
+    const file = logging(COUNT_STARTS, ordering("crash-amnesia", 100, 10));
+    for (let seed = 1; seed <= 20; seed++) {
+      const { observation, reports } = runFile(file, [], { seed: String(seed) });
+      expect(observation.faults).toMatchObject([{ happenedAtMs: 100 }]);
+      expect(reports).toEqual([[1], [1]]);
+    }
+  });
+
   test("is not erased by a swarm, but by a plan with crash-amnesia", async () => {
     const protocol = protocolFile(`parameters: { rounds: 10 },
       start(robot) {
