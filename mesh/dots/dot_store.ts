@@ -10,6 +10,11 @@
  * delta-merging condition). A replica therefore never drops a value without also receiving the
  * write that replaced it, and replicas with equal contexts have equal entries.
  *
+ * The robots' engine (robots/engine/) and crdt/ do not use this store. They merge any message at any
+ * time, which makes them easy to teach and cheap to simulate in large numbers, but they can represent a
+ * deletion only as a permanent tombstone. Long-running servers delete and expire keys, so the mesh must
+ * be able to forget them. That needs causal delivery, for which every robot would otherwise have to pay.
+ *
  * @module
  */
 import type { HlcTimestamp } from "../../lib/hybrid_logical_clock.ts";

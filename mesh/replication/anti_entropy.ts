@@ -6,6 +6,24 @@
  * changes that the peer has seen (see `DotStore.heads`). If this node has not seen them,
  * `GapRepair` pulls the missing changes.
  *
+ * In this example, node b has missed a push, as during a partition, and no later push reveals the gap:
+ *
+ * ```text
+ *  node a                                     node b
+ *    │ ──── digest ─────────────────────────► │ differs from b's recent digests
+ *    │ ◄─── digestReply ───────────────────── │ lets a look for its own gaps
+ *    │ ◄─── heads ─────────────────────────── │
+ *    │ ──── headsReply(what a has seen) ────► │ names writes that b lacks
+ *    │ ◄─── barrier ───────────────────────── │ they may still be in flight,
+ *    │ ──── barrierReply ───────────────────► │ so b waits for two round trips
+ *    │ ◄─── pull(what b has seen) ─────────── │
+ *    │ ──── pullReply(delta) ───────────────► │ journal, merge, change events
+ * ```
+ *
+ * A reply that spans several pages is offered first, and b fetches each page. Nothing is merged until
+ * the delta is complete, and an interrupted transfer resumes from any peer (dots/partial_delta.ts).
+ * An idle node sends no digest messages, because its membership probes carry the digest too.
+ *
  * @module
  */
 import type { Environment } from "../../lib/environment.ts";

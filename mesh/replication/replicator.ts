@@ -6,6 +6,27 @@
  *
  * `frame.ts` lists the messages, and `dots/dot_store.ts` explains dots, contexts and heads.
  *
+ * One write takes the path below. `anti_entropy.ts` shows the repair of a missed one.
+ *
+ * ```text
+ *  node a                                     node b
+ *  set("k", v)
+ *    │ the dot store gives the write a dot (writer, counter);
+ *    │ get("k") returns v at once
+ *    ▼
+ *  commit, in the next event loop turn (5 to 50 ms under load)
+ *    │ recent writes become one delta
+ *    ├──► journal
+ *    └───────────── push(delta) ────────────► causal queue
+ *                                               │ waits until b has every write
+ *                                               │ that the delta depends on
+ *                                               ├──► journal
+ *                                               ▼
+ *                                             merge, then change events
+ *                                               │ in a mesh larger than the fanout
+ *                                               └──► push(delta) to b's children
+ * ```
+ *
  * @module
  */
 import {

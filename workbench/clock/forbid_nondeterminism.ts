@@ -1,7 +1,8 @@
 /**
  * Guards against nondeterminism. A simulated program must get time, randomness and timers from its
  * node. During a simulated run, built-ins such as `Date.now` and `Math.random` throw an error that
- * suggests a replacement. Code outside the run can use them normally.
+ * suggests a replacement. `AsyncLocalStorage` identifies the code of the run, so other code can use
+ * them normally.
  *
  * @module
  */

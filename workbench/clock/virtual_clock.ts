@@ -1,6 +1,6 @@
 /**
  * Virtual clock. Time is frozen while code runs and then jumps to the next timer, so runs are
- * deterministic and never wait.
+ * deterministic and never wait. The clock advances only when no promise can make progress.
  *
  * @module
  */

@@ -1,6 +1,7 @@
 /**
  * Simulated hosts that share a virtual clock, a network and DNS. As in FoundationDB (Zhou et al.
- * 2021), only the operating system is simulated, and everything above it is production code.
+ * 2021), only the operating system is simulated, and everything above it is production code. Each
+ * process implements `Platform` (lib/platform/platform.ts), through which the mesh performs its I/O.
  *
  * @module
  */

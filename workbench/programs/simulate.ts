@@ -1,6 +1,10 @@
 /**
  * Runs the test of a Node.js program over many seeds, and shrinks and reports its first failure.
  *
+ * The programs run on the simulated hosts of workbench/cluster/, and `runtime/` routes their calls of
+ * built-ins to those hosts. Hosts and sockets report outages, packets and error replies to
+ * `evidence.ts`, so that a run that has tested nothing does not pass. `redis/` adds a real Redis server.
+ *
  * @module
  */
 import { join } from "node:path";

@@ -1,7 +1,8 @@
 /**
  * Replicates the event set by broadcast and anti-entropy. Events are not stored in the mesh, whose
  * replication trusts every member's claims about writes and deletions. Here, every round compares
- * the sets anew, so a false claim has no lasting effect.
+ * the sets anew, so a false claim has no lasting effect. The mesh supplies only the messages and the
+ * member list, and crdt/reconcile/ compares the sets, which only grow and hold signed events.
  *
  * @module
  */

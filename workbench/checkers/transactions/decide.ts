@@ -1,7 +1,10 @@
 /**
  * The final phase of strict mode. Elle's inference finds most violations and names them, but it
  * misses some. If it finds none, this module decides whether a commit order exists, and otherwise
- * reports a minimal set of transactions that has none.
+ * reports a minimal set of transactions that has none. Compat mode runs only Elle's inference.
+ *
+ * For lists, strict mode first replays the transactions in dependency order (`list_replay.ts`), and
+ * skips both phases if that execution satisfies the requested models.
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
  * The challenge matrix: the official Gossip Glomers tests (https://fly.io/dist-sys/) and
- * additional workloads.
+ * additional workloads. A user's solution gets only the official commands and targets.
  *
  * @module
  */

@@ -1,5 +1,7 @@
 /**
- * Checks a recorded history against a model.
+ * Checks a recorded history against a model, for `hearsay check` and `checkHistory`. This directory
+ * parses and validates the history, maps the model's name to one of the checkers in workbench/checkers/,
+ * which `hearsay test` uses too, and renders the report.
  *
  * @module
  */

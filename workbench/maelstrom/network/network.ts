@@ -4,7 +4,8 @@
  *
  * As in Maelstrom, client links have no latency or faults, service links have latency but are never
  * partitioned, and a partition drops a message at delivery time. Fault plan rules apply at send
- * time, as they do for robots.
+ * time, as they do for robots. The network counts the messages that each fault affects, and never
+ * interprets them.
  *
  * @module
  */

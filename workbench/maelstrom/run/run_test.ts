@@ -1,6 +1,11 @@
 /**
  * Runs and checks one test, using either a module in virtual time or a program in real time.
  *
+ * `execute.ts` records the run. `report/verdict.ts` then checks the record in both modes: in the mode
+ * of the plan for the verdict, and in the other one to say where strict mode and Maelstrom differ.
+ * `shrink_case.ts` reduces a failure in virtual time, and `hearsay glomers` runs the tests that
+ * `challenges/rows.ts` lists.
+ *
  * @module
  */
 import type { NodeProgram } from "../../node/node.ts";

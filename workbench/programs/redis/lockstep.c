@@ -6,6 +6,10 @@
  * has nothing left to do, epoll_wait reports that, and blocks until the simulator sends a step. The
  * clocks change only then. Clients are Unix sockets that this library opens itself, because the
  * kernel delivers their data synchronously, which it does not promise for loopback TCP.
+ *
+ * The library also replaces the entropy, runs background threads one at a time, and reports each
+ * fsync, so that a power cut knows which data it may lose. It ships as source, and install.ts compiles
+ * it on first use.
  */
 #undef _FORTIFY_SOURCE
 #define _GNU_SOURCE

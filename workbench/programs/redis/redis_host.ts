@@ -1,6 +1,8 @@
 /**
  * The program of a Redis host: a simulated process that accepts TCP connections, and passes their
- * data to a real server, which runs in lockstep with virtual time.
+ * data to a real server, which runs in lockstep with virtual time. Each input is passed with the
+ * current time, and the simulation blocks until the server is idle again. lockstep.c is the server's
+ * side of this exchange.
  *
  * @module
  */

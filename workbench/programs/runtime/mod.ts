@@ -2,6 +2,10 @@
  * Makes the built-ins of Node.js act on the simulated process that calls them. This directory is
  * the only one that uses private Node.js APIs. {@linkcode PRIVATE_APIS} lists them.
  *
+ * `AsyncLocalStorage` identifies the calling process (`context.ts`), and any real I/O refuses the run
+ * (`refusals.ts`). TypeScript passes through the user's own module hooks (`module_files.ts`), and the
+ * runtime applies source maps itself (`source_maps.ts`).
+ *
  * @module
  */
 import asyncHooks, { AsyncLocalStorage } from "node:async_hooks";
