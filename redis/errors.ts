@@ -3,6 +3,9 @@
  * connection is an outage, which is worth retrying, except for a few known rejections (such as a wrong
  * password or a full server) that need operator action. An error of any other origin is not Redis's.
  *
+ * A proxy can refuse any part of a pipeline, so writes that a retry must not repeat share one
+ * script.
+ *
  * @module
  */
 import { connect } from "node:net";

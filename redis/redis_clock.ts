@@ -7,6 +7,9 @@
  * A jump of the Redis clock does not move time zero in a process that already knows it. Otherwise,
  * a timestamp that is written before the jump and read after it is wrong by the size of the jump.
  *
+ * Every poll refines the offset. The process that reports an event dates it, so a stall does not
+ * move it.
+ *
  * @module
  */
 import type { Redis } from "ioredis";

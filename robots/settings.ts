@@ -3,6 +3,10 @@
  * configuration in Redis, replay files, printed commands and the keys of an experiment's journal all
  * derive from this table. The playground loads it too, so it must not import any library.
  *
+ * `SettingValues` holds what the user has given and no defaults, so nothing has to ask where a
+ * value came from. `planRun` turns it into the `RunConfig` in Redis, and `planSimulation` into the
+ * `RobotScenario` of a replay file. Robots import only the table's types.
+ *
  * @module
  */
 import { DELAY_MS_MAX, DUPLICATE_COPIES_MAX } from "../lib/faults/rule_fields.ts";

@@ -2,6 +2,8 @@
  * Control commands (kill, pause and resume) that users and the fault injector send to a run's
  * processes.
  *
+ * They use a stream instead of pub/sub, so that a briefly disconnected host does not miss them.
+ *
  * @module
  */
 import type { RedisClient } from "../../redis/client.ts";

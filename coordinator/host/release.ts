@@ -3,6 +3,8 @@
  * The run's configuration and each host's heartbeat carry a {@linkcode Release}, and both sides compare
  * the code hashes. Every release must be able to read those two fields, so they never change.
  *
+ * A version number would not do, because a change to a message could forget to raise it.
+ *
  * @module
  */
 import { readCodeHash } from "../../lib/platform/code_hash.ts";

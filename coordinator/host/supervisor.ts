@@ -3,6 +3,10 @@
  * leases, and restarts robots that die or freeze. It also enqueues start jobs for robots without a
  * lease, so a run recovers from the loss of a host within seconds.
  *
+ * Restart backoff is applied here instead of in a delayed job, for which BullMQ would compare the
+ * clocks of different machines. After an outage, a host waits for one lease period before it takes
+ * over or moves a robot.
+ *
  * @module
  */
 import type { HearsayEvent } from "../../lib/events.ts";

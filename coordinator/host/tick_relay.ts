@@ -5,6 +5,9 @@
  * The tick queue already runs while the robots load, so its jobs have an arbitrary phase. The relay
  * shifts them, so that the first round begins at time zero on every host.
  *
+ * Hosts relay ticks because a scheduler for each robot is expensive, and every robot would have to
+ * load BullMQ.
+ *
  * @module
  */
 import { monotonicNowMs } from "../../lib/platform/clock.ts";

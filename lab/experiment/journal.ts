@@ -3,6 +3,9 @@
  * be resumed even after it was killed. A journal belongs to the release that created it, and other
  * releases only read it.
  *
+ * A row is stored under a hash of its settings and of the code. An unfinished run never enters the
+ * journal.
+ *
  * @module
  */
 import { hash } from "node:crypto";

@@ -1,6 +1,8 @@
 /**
  * Performs the runs that an experiment's journal lacks.
  *
+ * Simulated runs have no checkers, and stop at the target coverage.
+ *
  * @module
  */
 import type { PartialRun } from "../../lib/gossip/observation.ts";

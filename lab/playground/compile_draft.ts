@@ -2,6 +2,8 @@
  * Compiles the editor's text under the same rules as a protocol file. Only the worker may import this
  * module, so that a draft can neither block nor change the page.
  *
+ * A browser cannot strip types, so Babel's parser checks their syntax and Sucrase removes them.
+ *
  * @module
  */
 import { parse } from "@babel/parser";

@@ -2,6 +2,9 @@
  * Runs simulations in a web worker. While a slider is being dragged, only the latest request is
  * kept.
  *
+ * The worker plans the page's settings as `sim` does, then simulates and records the run. It is
+ * replaced after each draft that it has evaluated.
+ *
  * @module
  */
 import { find } from "../../ui/web/client/dom.ts";

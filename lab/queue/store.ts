@@ -2,6 +2,8 @@
  * The data that experiments and workers exchange through Redis. It holds settings, hashes and rows,
  * but no code. Anyone who can write to Redis can change it, so each side validates what it reads.
  *
+ * Both sides announce themselves here, but only BullMQ's locks decide which worker has a run.
+ *
  * @module
  */
 import type { Job } from "bullmq";

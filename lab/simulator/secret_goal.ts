@@ -2,6 +2,9 @@
  * The rules that end a simulated run in which robots spread a secret: a winner, a die-out, a split
  * graph, the target coverage or a time limit.
  *
+ * After the faults heal, a protocol that promises convergence must achieve it within a deadline
+ * that depends on the graph; see lib/gossip/spread_rounds.ts.
+ *
  * @module
  */
 import type { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";

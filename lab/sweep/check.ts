@@ -1,6 +1,9 @@
 /**
  * Checks a range of seeds, reduces the first failure to a minimal case, and saves it as a replay file.
  *
+ * The simulators of robots, programs and deployments each supply a `CheckTarget`. Workers load a
+ * simulator by its URL, so the lab runs programs without importing the workbench.
+ *
  * @module
  */
 import { formatThousands, pluralize } from "../../lib/format.ts";

@@ -1,6 +1,9 @@
 /**
  * Controls a simulation worker from the main thread.
  *
+ * The worker stores its round in shared memory and posts the observer's numbers. Ctrl-C can
+ * therefore terminate it, even in an endless loop, and still show its progress.
+ *
  * @module
  */
 import { getCompileCacheDir } from "node:module";

@@ -2,6 +2,9 @@
  * Decides the outcome of each message under a fault plan. Deterministic: the same plan, seed, times
  * and messages produce byte-identical outcomes.
  *
+ * Rules compose, and only one that drops or rejects a message stops the evaluation. If only the
+ * first matching rule applied, a duplicate could never be delayed.
+ *
  * @module
  */
 import { hash32, KeyedRandom } from "../random.ts";

@@ -3,6 +3,9 @@
  * Robot processes receive the result from their host, so they load no parser, and editing a file does
  * not affect a running job.
  *
+ * One hash covers all of the files. Cycles are refused, so that an import can be a constant unless
+ * its file assigns to it.
+ *
  * @module
  */
 import { hash } from "node:crypto";

@@ -2,6 +2,10 @@
  * Applies a run's permanent crashes to its processes. Robots, hosts and observers all derive them
  * from the configuration, so no command is needed that a dead coordinator or host could miss.
  *
+ * A robot process stops its own victims on time, and exits if it has no survivor. Hosts start no
+ * such process again, and senders drop the messages to it. The coordinator only announces each
+ * crash for the displays. Victims add nothing to the measurements, even before they crash.
+ *
  * @module
  */
 import { PermanentCrashes } from "../../lib/faults/permanent_crashes.ts";

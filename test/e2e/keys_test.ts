@@ -1,4 +1,4 @@
-/** Tests that the Redis keys of an active run match ARCHITECTURE.md. */
+/** Tests that the Redis keys of an active run match docs/robots/redis.md. */
 import { expect, test } from "vitest";
 
 import { BLOCK_CLAIMS, unblockClaims } from "../support/blocked_run.ts";

@@ -3,6 +3,9 @@
  * independent values, and writes docs/results/gallery.md with its charts. It also redraws the chart
  * of docs/lab/streams.md.
  *
+ * Measuring Serf, js-libp2p or Redis Cluster takes minutes, so the gallery compares the simulator
+ * with the results that bench/ has recorded in docs/results.
+ *
  * @module
  */
 import { execFileSync } from "node:child_process";
