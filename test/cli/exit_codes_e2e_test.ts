@@ -1,4 +1,4 @@
-/** Tests that every command follows the exit codes in STYLE.md. */
+/** Tests that every command follows the exit codes in docs/verdicts.md. */
 import { mkdirSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
