@@ -63,7 +63,7 @@ const STREAM_MEASURES = {
 /** In an observed run, `rounds` and `time_ms` count until the end, so convergence is one more milestone. */
 const OBSERVED_MEASURES = {
   ...MEASURES,
-  rounds: { label: "rounds (ticks per robot)", kind: "speed" },
+  rounds: { label: "rounds per robot", kind: "speed" },
   p100_rounds: { label: "rounds to converge", kind: "milestone" },
   p100_time_ms: { label: "time (ms) to converge", kind: "milestone" },
 } as const;

@@ -3,6 +3,7 @@ import { parseHTML } from "linkedom";
 import { expect, it } from "vitest";
 
 import { chartSvg } from "../../../lab/charts/charts.ts";
+import { describeMeasure } from "../../../lab/charts/summary.ts";
 import { SUMMARIES } from "./summaries.ts";
 
 it.each(Object.entries(SUMMARIES))(
@@ -20,3 +21,10 @@ it.each(Object.entries(SUMMARIES))(
     }
   },
 );
+
+it("labels the rounds of an observed run without ticks, which a protocol with timers lacks", () => {
+  const { targetCoverage: _, ...summary } = Object.values(SUMMARIES)[0]!;
+  expect(describeMeasure("rounds", { ...summary, observedNames: ["downtime_ms"] })).toBe(
+    "rounds per robot until the end",
+  );
+});
