@@ -27,7 +27,8 @@ const ROUND_LABEL = "round";
 /**
  * Renders the last round's values, and their curves. Rounds with missing reports are shaded.
  *
- * @param previous The curves of another run, which are drawn on the same axes.
+ * @param previous The curves of another run, which are drawn on the same axes. A chart has an element
+ *   of the class `previous` only if that run has a line to draw in it.
  */
 export function observationCharts(sketch: CurveSketch, previous?: CurveSketch): Html {
   const { last, names, markedCount } = sketch;
@@ -35,6 +36,9 @@ export function observationCharts(sketch: CurveSketch, previous?: CurveSketch): 
   const { round, timeMs, robotsUp, missingReports } = last;
   const including =
     missingReports > 0 ? `, including ${formatThousands(missingReports)} in this one` : "";
+  const charts = [...names].map((name) =>
+    chart(sketch, name, previous && hasLine(previous, name) ? previous : undefined),
+  );
   return html`<p class="hint">
       Observed in round ${formatThousands(round)}, at ${formatDuration(timeMs)}, with
       ${pluralize(robotsUp, "robot")} up.
@@ -42,7 +46,7 @@ export function observationCharts(sketch: CurveSketch, previous?: CurveSketch): 
       ${names.size === 0 && "The observer has returned no numbers."}
       ${markedCount > 0 && html`<mark>Reports were missing in ${pluralize(markedCount, "shaded round")}${including}.</mark>`}
     </p>
-    <div class="curves">${[...names].map((name) => chart(sketch, name, previous))}</div>`;
+    <div class="curves">${charts}</div>`;
 }
 
 /** Renders the rows of a summary as sentences. */
@@ -125,6 +129,15 @@ function cumulativeChart(
       <path class="trend" d="${lineOf(steps)}" />
     </svg>
   </figure>`;
+}
+
+/** Checks whether a name has values in two rounds that a line would join. */
+function hasLine({ stretches }: CurveSketch, name: string): boolean {
+  return stretches.some(({ extremes }, i) => {
+    const points = extremes.get(name);
+    if (points === undefined) return false;
+    return points[0]![0] !== points.at(-1)![0] || stretches[i + 1]?.extremes.has(name);
+  });
 }
 
 function chart(sketch: CurveSketch, name: string, previous?: CurveSketch): Html {
