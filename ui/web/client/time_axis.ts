@@ -127,14 +127,15 @@ function drawFaultLanes(
 
 /**
  * Returns the label for the row that shows outages: the robot's name, or the number of robots if
- * several were down. A name that is too long for the margin is omitted.
+ * there are several, which need not be down at the same time. A name that is too long for the
+ * margin is omitted.
  */
 export function outageLabel(nodes: readonly string[], outages: readonly Outage[]): string {
   const [one, ...others] = new Set(
     outages.filter(({ fromS }) => fromS > 0).map(({ robot }) => robot),
   );
   if (one === undefined) return "";
-  if (others.length > 0) return `${others.length + 1} down`;
+  if (others.length > 0) return `${others.length + 1} affected`;
   const name = nodes[one] ?? "";
   return name.length > LABEL_NAME_LENGTH_MAX ? "down" : `${name} down`;
 }
