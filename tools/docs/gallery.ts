@@ -42,13 +42,11 @@ const INTRODUCTION = `# Gallery
 Each picture leads to a question about gossip, and to the command that answers it. A *robot* is a node, and a *word* is a piece of news.
 Squares mark measurements of real systems, and "(log)" marks a logarithmic axis.`;
 
-const METHOD = `Paste an entry's command to get exactly our numbers, and a page of charts, in less than a minute. [Experiments](../lab/experiments.md) explains
+const METHOD = `Paste an entry's command to get exactly our numbers, and a page of charts. [Experiments](../lab/experiments.md) explains
 how to ask your own question. Most charts show simulated means with 95% confidence intervals, beside the
 [independent values](#how-the-answers-are-checked) that we check them against.
 
-With \`--synchronous\`, all robots act at the same moment, as in textbook models. Without it, a word can take several hops in one
-round, so it needs fewer rounds. The column \`theory\` in the output of some commands comes from a formula, which the note below the
-table names. It is an approximation, and can lie outside the confidence interval.`;
+With \`--synchronous\`, all robots act at the same moment, [as in textbook models](../lab/measurements.md#the-model).`;
 
 const CHECKS = `## How the answers are checked
 

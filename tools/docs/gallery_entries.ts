@@ -130,8 +130,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       answer: (at) =>
         `It misses ${roundedPercent(at({ k: "1" }))} if robots stop at the first peer that already knew it.`,
       explanation: `A robot stops pushing a rumor after k peers in a row already knew it, so gossip ends by itself and misses a fraction of the
-        robots: the *residue*. Increasing k by one divides the residue by about three or more, but even with k = 5, most runs miss a robot.
-        The command therefore warns that they died out.`,
+        robots: the *residue*. Increasing k by one divides the residue by about three or more, but even with k = 5, most runs miss a robot.`,
       options: [
         "--protocol rumor:k=1,2,3,4,5 --robots 1000",
         "--synchronous --seeds 100 --measure residue",
@@ -149,8 +148,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       answer: (at) =>
         `No: if each robot tells three others, ${roundedPercent(at({ loss: "0", fanout: "3" }))} never hear the word.`,
       explanation: `In [this protocol file](../examples/forward.mjs), each robot forwards a new word once, to a few random peers: its *fanout*.
-        Some robots never hear it. Only the copies that arrive
-        count, so a higher fanout makes up for loss.`,
+        Only the copies that arrive count, so a higher fanout makes up for loss.`,
       options: [
         "--loss 0,0.1,0.2,0.3,0.4 --fanout 2,3,4",
         "--protocol docs/examples/forward.mjs --robots 1000",
@@ -247,7 +245,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       source: script(
         "cyclon-deviation runs=10 robots=300 rounds=100",
         `The script completes one exchange before it starts the next, which the long interval
-        approximates. At the default of 100 ms, exchanges overlap, and our deviation is higher than the script's.`,
+        approximates.`,
       ),
     },
     {
@@ -277,7 +275,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       answer: (at) =>
         `Mostly: at 10% loss, three helpers cut the failed probes from ${roundedPercent(at({ helpers: "0", loss: "0.1" }))} to ${roundedPercent(at({ helpers: "3", loss: "0.1" }), 1)}.`,
       explanation: `If a ping goes unanswered, the failure detector SWIM asks a few *helpers* to try before it suspects the peer. That prevents most false suspicions at low
-        loss, but fewer at high loss, because a helper's attempt needs four messages. No robot crashes here, and the command warns that it has no detection times.`,
+        loss, but fewer at high loss, because a helper's attempt needs four messages.`,
       options: [
         "--protocol swim:helpers=0,1,3 --loss 0.1,0.2",
         "--robots 32 --measure missed_probes",
@@ -301,8 +299,8 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       axes: { x: "suspicionMult", y: "seconds until all know of the crash" },
       answer: (at) =>
         `Among 32 nodes, all know of it after about ${whole(at({ suspicionMult: "4" }))} seconds.`,
-      explanation: `Serf is a membership tool that uses SWIM. One of 32 robots crashes, and we measure the seconds until all others have declared it dead. About two seconds pass before a probe
-        fails, and most of the rest is a configured timeout of \`suspicionMult\` × log₁₀ 32 seconds, in which the suspect can refute the suspicion.`,
+      explanation: `Serf is a membership tool that uses SWIM. About two seconds pass before a probe
+        fails, and most of the remaining time is a configured timeout of \`suspicionMult\` × log₁₀ 32 seconds, in which the suspect can refute the suspicion.`,
       options: [
         "--protocol swim:suspicionMult=2,3,4:rounds=3000 --robots 32",
         "--crash 0.03125 --crash-at 1s..2s --gossip-interval 50ms --seeds 300",
@@ -323,9 +321,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       axes: { x: "fraction of UDP packets lost", y: "false suspicions per minute" },
       answer: (at) =>
         `At 20% loss, the model has ${whole(at({ loss: "0.2" }))} false suspicions per minute, and Serf has ${whole(SERF_FALSE_SUSPICIONS)}.`,
-      explanation: `If UDP packets are lost, the model predicts many false suspicions, but Serf has almost none, because it repeats the ping over TCP. With TCP
-        blocked too, Serf has ${Math.round(mean(SERF.falseSuspicionsPerMinute.tcpBlocked))} per minute at 20% loss, so the model describes a network on which that fallback does not work.
-        The command simulates one minute, and warns that no robot crashes.`,
+      explanation: `If UDP packets are lost, the model predicts many false suspicions, but Serf has almost none, because it repeats the ping over TCP.`,
       options: [
         "--protocol swim:rounds=1200 --loss 0,0.1,0.2",
         "--robots 32 --gossip-interval 50ms --seeds 20",
@@ -347,7 +343,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       answer: (at) =>
         `Each of 50 masters sends ${whole(at({ robots: "50", timeoutMs: "15000" }))} kB/s, or ${whole(at({ robots: "50", timeoutMs: "5000" }))} kB/s with a node timeout of 5 s instead of 15 s.`,
       explanation: `A node pings each peer of which it has no news for half of \`cluster-node-timeout\`. A shorter timeout detects a crash sooner, but
-        needs more pings, and each ping grows with the cluster. The command runs [a model](../examples/redis_cluster.ts) of healthy clusters, so it warns that no node crashes.
+        needs more pings, and each ping grows with the cluster.
         [A guide](../lab/redis_cluster.md) adds the time to detect a crash, and goes up to 500 nodes.`,
       options: [
         "--robots 6,20,50,100 --latency 0.1ms",
@@ -401,10 +397,9 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
       axes: { x: "neighbors", y: "duplicates per delivery" },
       answer: (at) =>
         `With eight neighbors, a robot gets ${at({ protocol: "plumtree", degree: "8" }).toFixed(1)} duplicates of a word instead of ${at({ protocol: "flood", degree: "8" }).toFixed(1)}.`,
-      explanation: `Flooding sends every word over every link, so its duplicates grow with the number of neighbors. Plumtree floods only the first
-        word, and sends the others along the tree that it took, which has no duplicates while there is one publisher and nothing fails.
-        That tree consists of the fastest paths, so Plumtree has the same latency as flooding.
-        It still announces each word on the other links, so it saves no messages, and saves many bytes only on long words: add \`--chunk-bytes 1000\`.`,
+      explanation: `Flooding sends every word over every link, so its duplicates grow with the number of neighbors. [Plumtree](../lab/protocols.md#plumtree-and-gossipsub) floods only the first
+        word, and sends the others along the tree that it took.
+        It still announces each word on the other links, so it saves no messages, and saves many bytes only on long words.`,
       options: [
         "--protocol flood,plumtree --robots 100 --sources 1",
         "--topology random-regular:degree=4,8,16 --words 20 --publish-every 200ms",
@@ -454,7 +449,7 @@ export const GALLERY: Readonly<Record<string, readonly GalleryEntry[]>> = {
         `Yes, up to a point: the honest peers get ${roundedPercent(at({ silent: "0.6" }))} of the messages if 60% forward nothing, and ${roundedPercent(at({ silent: "0.9" }))} if 90% do so.`,
       explanation: `In [this wrapper](../examples/silent_peers.mjs) of gossipsub, some of 100 peers publish their own messages but forward no others.
         Honest peers also announce recent messages outside their mesh, so a message reaches almost everyone to whom an honest path leads. With 16 neighbors
-        each, such paths run out only when most peers are silent. The model has no peer scores, with which real nodes would replace silent peers.`,
+        each, such paths run out only when most peers are silent. The model omits the peer scores that would replace them.`,
       options: [
         "--robots 100 --topology random-regular:degree=16",
         "--protocol docs/examples/silent_peers.mjs:silent=0,0.3,0.6,0.7,0.8,0.9",
