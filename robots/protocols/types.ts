@@ -47,6 +47,31 @@ export interface Protocol<Parameters = object, Data = unknown, Report = unknown>
    * what it has persisted, and its own share of the secret. Without a promise of convergence, the
    * protocol then sees no words at all, so that a restart does not publish them a second time. In a
    * stream of words, the share consists of the words that the robot has published so far.
+   *
+   * It may return an instance of a class. The robots share a class that holds no state outside its
+   * instances. It may have private fields, a base class, getters, bound or static methods, and static
+   * numbers or strings. It may use other such classes, functions, imported JSON, constants, and the
+   * arguments of `start`. It may read a flat array or object by key, in a loop, or with a method such
+   * as `includes`, or `map` with an arrow function. A function with assignments to
+   * `F.prototype.method` counts as a class.
+   *
+   * In these cases, each robot gets a class of its own, which is slower:
+   *
+   * - The class uses a variable that changes, a local variable of `start`, a nested object, or a
+   *   constant that is a regular expression, a `function` expression, or comes from `new` or any call
+   *   but of `Math`. Pass the value to the constructor.
+   * - It has a static block, a static getter, or a static field that changes or holds an object. Use a
+   *   field of the instance, or a top-level constant.
+   * - It is a class expression, or inherits through `Object.create`. Write `class A extends B`.
+   * - The class, or a function or object that it uses, is passed around as a value, as in
+   *   `Object.keys(table)`. Pass an arrow function such as `() => new A()`, or a copy of the object.
+   * - A method, another property of the same name, or `this[name]` is used as a value. Call it, bind
+   *   it, or rename it.
+   * - It is in `start`, and has a static field or uses a default argument; or `start` destructures
+   *   `robot`, is not written inside the exported object, or any property named `start` is read. Move
+   *   the class to the top level.
+   * - It is imported under another name, or any file is imported with `import *`.
+   * - Any file uses `getPrototypeOf`, `__proto__`, `Reflect` or `arguments`.
    */
   start(robot: ProtocolRobot<Data>, parameters: Parameters): ProtocolHandlers<Data, Report>;
   /**
@@ -224,6 +249,8 @@ export interface ProtocolRobot<Data = unknown> {
   /**
    * Calls `callback` once, after `delayMs`, and returns a function that cancels the call. A crash cancels
    * it too, and a pause postpones it. A robot can have 10,000 timers, and is not idle while it has one.
+   * In the simulator, a robot that resumes runs its timers before its waiting messages. Faults of
+   * ticks do not affect timers.
    */
   readonly after: (delayMs: number, callback: () => void) => () => void;
   /**
