@@ -132,7 +132,7 @@ function readEdges(
     if (!exact && PLACEHOLDER.test(cell))
       refuseRow(row, `has ${quote(cell)}, which may be no node; ${EXACT}`);
     if (indexes.size >= NODES_MAX) refuseRow(row, `exceeds ${formatThousands(NODES_MAX)} nodes`);
-    const label = WHOLE_FLOAT.test(cell) ? `${Number(cell)}` : cell.normalize();
+    const label = exact ? cell : labelOf(cell);
     // Single letters differ in case on purpose.
     const spelling = exact || /^[A-Z]$/.test(label) ? label : spellingOf(label);
     if (spelling !== label)
@@ -171,6 +171,11 @@ function readEdges(
       edges.thirds.add(cells[2]);
   });
   return edges;
+}
+
+/** Returns the label of a cell, which is the same for `2.0` and `2`, or two encodings of `é`. */
+function labelOf(cell: string): string {
+  return WHOLE_FLOAT.test(cell) ? `${Number(cell)}` : cell.normalize();
 }
 
 /** Returns what two spellings of one name have in common. */

@@ -174,6 +174,8 @@ describe("parameters", () => {
     ["NA EU\nEU None\n", { exact: "true" }],
     ["Ann,Ben\na,b\nb,c\n", { largest: "true" }],
     ["ab Ab\nAb AB\n", { exact: "true" }],
+    ["2.0 a\na 2\n", { exact: "true" }],
+    ["\u00e9 a\na e\u0301\n", { exact: "true" }],
   ])("reads %j with %j", (text, given) => {
     expect(parseEdgeList(text, given)).toMatchObject(LINE);
   });
