@@ -25,6 +25,7 @@ import { lockDirectory } from "../../lib/platform/directory_lock.ts";
 import { usageError, UserError } from "../../lib/platform/user_error.ts";
 import { VERSION } from "../../lib/platform/version.ts";
 import { type OutputKind, writeOutput } from "../../lib/storage/write_output.ts";
+import { withoutParameters } from "../../lib/gossip/parameters.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
 import { formatProtocol } from "../../robots/protocols/choice.ts";
 import { type SettingName, settingOf, type SettingValues } from "../../robots/settings.ts";
@@ -67,12 +68,14 @@ export function batchKeys(
 ): (series: RobotSeries, settings: SettingValues, placement?: unknown) => BatchKeys {
   const ownHash = ownRelease().codeHash;
   return (series, settings, placement) => {
-    const sorted = Object.entries(settings)
-      .filter(([, value]) => value !== undefined)
-      .map(String)
-      .sort();
     const keyFor = (codeHash: string): string => {
-      const inputs = [[codeHash, targetCoverage], series, sorted, placement];
+      const given = { series, settings };
+      const known = codeHash === BARE_HEADER.codeHash ? withoutFileParameters(given) : given;
+      const sorted = Object.entries(known.settings)
+        .filter(([, value]) => value !== undefined)
+        .map(String)
+        .sort();
+      const inputs = [[codeHash, targetCoverage], known.series, sorted, placement];
       // The flag changes no run, and older code did not set it.
       const text = JSON.stringify(inputs).replace(',"hasUnusedWeights":true', "");
       return hash("sha256", text).slice(0, 16);
@@ -290,6 +293,26 @@ export class RowJournal {
     this.#rows.set(id, row);
     if (changes && span) this.#curves.set(id, { ...span, repeats: countRepeats(changes) });
   }
+}
+
+/** The parts of a batch that its key depends on. */
+interface KeyInputs {
+  readonly series: RobotSeries;
+  readonly settings: SettingValues;
+}
+
+/**
+ * Release 0.1.0 had no parameters for an edge list, but a file may now need some to give the same
+ * graph. The key still has the edges, so it never matches the rows of another graph.
+ */
+function withoutFileParameters({ series, settings }: KeyInputs): KeyInputs {
+  const { topology } = series.base;
+  if (topology?.name !== "file") return { series, settings };
+  const file = withoutParameters(topology.file);
+  return {
+    series: { ...series, base: { ...series.base, topology: { ...topology, file } } },
+    settings: { ...settings, topology: file },
+  };
 }
 
 function append(path: string, text: string): LineSpan {

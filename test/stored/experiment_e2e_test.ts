@@ -71,6 +71,26 @@ test.for(Object.keys(OPTIONS) as Name[])(
   },
 );
 
+test("a journal opens with the parameters that make its edge lists give the stored graphs", async () => {
+  const cwd = copySamples("0.1.0/edge_lists");
+  const withoutTopology = () =>
+    readRows(cwd, "graphs.csv").map((row) => ({ ...row, topology: undefined }));
+  const stored = withoutTopology();
+  rmSync(join(cwd, "graphs.csv"));
+  const open = (topologies: string) =>
+    hearsayInProcess(`experiment --topology ${topologies} --seeds 2 --out graphs.csv`.split(" "), {
+      cwd,
+    });
+  // These are other graphs now, so the stored rows do not describe them.
+  expect((await open("labels.txt:exact=true,floats.txt,columns.txt")).code).toBe(2);
+  rmSync(join(cwd, "graphs.csv"), { force: true });
+  const { code, stderr } = await open(
+    "labels.txt:exact=true,floats.txt:exact=true,columns.txt:source=1:target=2",
+  );
+  expect(code, stderr).toBe(0);
+  expect(withoutTopology()).toMatchObject(stored);
+});
+
 test.for([
   ["verdicts", "--loss 0,1 --timeout 2s", 3],
   ["questions", "--loss 0,0.5", 0],
