@@ -56,7 +56,9 @@ const UNNAMED_COUNTS = new WeakMap<Mesh, Map<number, number>>();
  * for each limiter.
  *
  * A shared count is never evicted. While the shared counts are at their size limit, each server counts
- * further clients on its own, and issues a warning with the code `HEARSAY_RATE_LIMIT_FULL`.
+ * further clients on its own, and issues a warning with the code `HEARSAY_RATE_LIMIT_FULL`. If the
+ * flood continues, a server forgets one hit of each of those clients for about every 65,000 requests, at
+ * a limit of 64 MiB.
  *
  * @example
  * ```ts

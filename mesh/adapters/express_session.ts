@@ -21,10 +21,16 @@ import { StoreGroup, type StoreGroupOptions, TTL_MS_MAX } from "./store_group.ts
 
 /** Options for {@linkcode MeshSessionStore}. */
 export interface MeshSessionStoreOptions extends StoreGroupOptions {
-  /** Name of the mesh map that holds the sessions. @default "sessions" */
+  /**
+   * Name of the mesh map that holds the sessions. Stores with different names share nothing.
+   *
+   * @default "sessions"
+   */
   readonly name?: string | undefined;
   /**
-   * Time to live of a session whose cookie has no expiry, in milliseconds since its last request.
+   * Time to live of a session whose cookie has no expiry (`expires` is null or `false`), in
+   * milliseconds since its last request. A cookie may have any expiry date, but the store keeps a
+   * session for at most about 4,400 years.
    *
    * @default 86400000 (one day)
    */
@@ -35,6 +41,9 @@ export interface MeshSessionStoreOptions extends StoreGroupOptions {
    * Existing ones, and those that replace them, can use a further 25%. If servers differ, the smallest
    * limit applies. The store issues the process warning `HEARSAY_SESSION_NEARLY_FULL` when the
    * sessions that it cannot evict reach 80% of the limit.
+   *
+   * A limit of 32 MiB holds about 10,000 small sessions whose cookie never came back. A logout is
+   * remembered for an hour, or less if there are more than about 240 per MiB of the limit in that time.
    *
    * @default an eighth of the heap limit
    */

@@ -13,7 +13,8 @@
  * The entry states the node's *horizon*: none of its values has a later timestamp. The node moves
  * its horizon ahead as newer values arrive, so values beyond it need not be held for that node.
  * Timestamps are only compared with this bound, so it holds even if they are wrong. A peer may raise
- * a horizon too, but only the node's own entry puts it on the roster.
+ * a horizon too, but only the node's own entry puts it on the roster. Values that are written more
+ * than five minutes after a node's failure are therefore normally not held for it.
  *
  * @module
  */

@@ -1,6 +1,8 @@
 /**
  * Score submission form. Save takes the score out of its field, so that it cannot be sent twice,
- * and lists it below the form until the node has confirmed it.
+ * and lists it below the form until the node has confirmed it. A score that fails returns to the field
+ * or, if the user has typed something else, stays in the list with a Retry button. The page never
+ * retries by itself, because a request without a response may have taken effect.
  *
  * @module
  */
