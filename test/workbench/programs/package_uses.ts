@@ -1,5 +1,5 @@
 /**
- * A basic use of each package in the table of docs/workbench/programs.md.
+ * A basic use of each package that docs/workbench/programs.md lists.
  *
  * @module
  */
@@ -7,7 +7,7 @@
 export interface PackageUse {
   /** The package, as `name@version`, and then the others that the program needs. */
   readonly packages: readonly string[];
-  /** The second column of the table. */
+  /** A description of the program, which the guide shows if it is refused. */
   readonly use: string;
   /** An ES module that follows {@linkcode PRELUDE}, and passes its result to `done`. */
   readonly source: string;
@@ -15,7 +15,7 @@ export interface PackageUse {
   readonly typescript?: "compiled" | "source";
   /** Files in the working directory. */
   readonly files?: Readonly<Record<string, string>>;
-  /** For a use that is refused, a part of the message, and the reason that the table gives. */
+  /** For a use that is refused, a part of the message, and the reason that the guide gives. */
   readonly refusal?: readonly [message: string, reason: string];
 }
 

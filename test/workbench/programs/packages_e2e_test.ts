@@ -1,4 +1,4 @@
-/** Installs common packages, and checks what the guide's table says about simulating them. */
+/** Installs common packages, and checks what the guide says about simulating them. */
 import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -26,19 +26,26 @@ function testSource(main: string, files: PackageUse["files"], expected: string):
     }`;
 }
 
-function rowOf({ packages: [pinned], use, refusal }: PackageUse): string {
-  const name = pinned!.replace(/(.+)@(.+)/, "`$1` $2");
-  return `| ${name} | ${use} | ${refusal ? `refused: ${refusal[1]}` : "runs"} |`;
+function nameOf({ packages: [pinned] }: PackageUse): string {
+  return pinned!.replace(/(.+)@(.+)/, "`$1` $2");
+}
+
+function rowOf(each: PackageUse): string {
+  return `| ${nameOf(each)} | ${each.use} | ${each.refusal?.[1] ?? "runs"} |`;
 }
 
 function hashOf(json: string): string {
   return /"traceHash":"\w+"/.exec(json)![0];
 }
 
-it("the guide's table lists the uses that are tested", () => {
+it("the guide lists the packages that run and the uses that are refused", () => {
   const guide = readFileSync(join(ROOT, "docs/workbench/programs.md"), "utf8");
   const [, table] = /^\| package \|.*\n.*\n((?:\|.*\n)+)/m.exec(guide)!;
-  expect(table!.trimEnd()).toBe(PACKAGE_USES.map(rowOf).join("\n"));
+  const refused = PACKAGE_USES.filter(({ refusal }) => refusal !== undefined);
+  expect(table!.trimEnd()).toBe(refused.map(rowOf).join("\n"));
+  const running = PACKAGE_USES.filter(({ refusal }) => refusal === undefined);
+  const paragraphs = guide.split("\n\n").map((text) => text.replaceAll("\n", " "));
+  expect(paragraphs).toContain(`${running.map(nameOf).join(", ")}.`);
 });
 
 describe("a simulation of", LONG, () => {

@@ -1,5 +1,7 @@
 /**
- * Explains each edge of a cycle, as structured data and as text.
+ * Explains each edge of a cycle, as structured data and as text. The text cites the read or the rule
+ * that proves the edge, as in `T0 appended 1 (key 9), which T1 read`. An edge of `no-serial-order` may
+ * follow from other edges, which the explanation then proves first.
  *
  * @module
  */
