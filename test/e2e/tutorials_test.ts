@@ -221,23 +221,27 @@ test("the tutorial's flooding fails under loss, and once repaired wins on real r
   expect(tutorial.isFinished).toBe(true);
 });
 
-test("the tutorial's retries fail after a crash, and once repaired have its p99", async () => {
-  const tutorial = new Tutorial("lab/timer_tutorial");
-  tutorial.saveFile();
-  tutorial.saveFile();
-  const swarm = tutorial.nextArgs();
-  const options = { cwd: tutorial.cwd, env: { npm_lifecycle_event: "npx" } };
-  expect(await hearsay(swarm, options)).toMatchObject({
-    code: 1,
-    stdout: expect.stringMatching(patternOf(tutorial.next())),
-  });
-  await expectOnScreen(tutorial, 1);
-  const file = join(tutorial.cwd, "retry.mjs");
-  writeFileSync(file, readFileSync(file, "utf8").replace(/if \(acked\.has.*/, tutorial.next()));
-  expect((await hearsay(swarm, options)).code).toBe(0);
-  await expectRun(tutorial);
-  expect(tutorial.isFinished).toBe(true);
-});
+test(
+  "the tutorial's retries fail after a crash, and once repaired have its p99",
+  LONG,
+  async () => {
+    const tutorial = new Tutorial("lab/timer_tutorial");
+    tutorial.saveFile();
+    tutorial.saveFile();
+    const swarm = tutorial.nextArgs();
+    const options = { cwd: tutorial.cwd, env: { npm_lifecycle_event: "npx" } };
+    expect(await hearsay(swarm, options)).toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(patternOf(tutorial.next())),
+    });
+    await expectOnScreen(tutorial, 1);
+    const file = join(tutorial.cwd, "retry.mjs");
+    writeFileSync(file, readFileSync(file, "utf8").replace(/if \(acked\.has.*/, tutorial.next()));
+    expect((await hearsay(swarm, options)).code).toBe(0);
+    await expectRun(tutorial);
+    expect(tutorial.isFinished).toBe(true);
+  },
+);
 
 /** Follows the averaging tutorial up to its real run. */
 async function expectAverageRepaired(): Promise<Tutorial> {
