@@ -23,15 +23,21 @@ const stream = (seconds: number): string =>
   `--protocol flood --publish-every 100ms --words ${seconds * 10 - 10} --warm-up 0 --cool-down 1s`;
 const observed = (seconds: number): string => `--protocol swim:rounds=${seconds * 10}`;
 
+/** The run lasts until r2 has restarted, because a busy machine grants it few ticks per second. */
 const LEAK = `const kept = [];
 export default {
-  promisesConvergence: false,
-  start: (robot) => ({
-    onTick() {
-      if (robot.id === 2) for (let i = 0; i < 10; i++) kept.push(new Array(100_000).fill(i));
-    },
-    onMessage() {},
-  }),
+  parameters: { rounds: 3000 },
+  start(robot) {
+    const hasRestarted = robot.restore() !== undefined;
+    robot.persist(true);
+    return {
+      onTick() {
+        if (robot.id === 2 && !hasRestarted) for (let i = 0; i < 10; i++) kept.push(new Array(100_000).fill(i));
+      },
+      report: () => hasRestarted,
+    };
+  },
+  observe: () => (reports) => ({ done: reports.get(2) === true }),
 };`;
 
 type Scene = Awaited<ReturnType<typeof start>>;
@@ -173,7 +179,7 @@ const SLOW: Row[] = [
     "death",
     /^r2 was killed by SIGTERM/,
   ],
-  ["a leak", `${stream(5)} --protocol leak.js`, () => {}, "death", /r2 ran out of memory/],
+  ["a leak", "--protocol leak.js", () => {}, "death", /r2 ran out of memory/],
   [
     "a suspended robot",
     stream(5),
