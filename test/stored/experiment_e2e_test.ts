@@ -91,6 +91,23 @@ test("a journal opens with the parameters that make its edge lists give the stor
   expect(withoutTopology()).toMatchObject(stored);
 });
 
+test("a journal whose labels had quotes opens after the changelog's step", async () => {
+  const cwd = copySamples("0.1.0/quoted_labels");
+  const withoutTopology = () =>
+    readRows(cwd, "quoted.csv").map((row) => ({ ...row, topology: undefined }));
+  const stored = withoutTopology();
+  rmSync(join(cwd, "quoted.csv"));
+  for (const name of ["numbers.txt", "names.txt"])
+    writeFileSync(join(cwd, name), readText(cwd, name).replaceAll('"', "_"));
+  const options = "--topology numbers.txt:exact=true,names.txt:exact=true --seeds 2";
+  const { code, stderr } = await hearsayInProcess(
+    `experiment ${options} --out quoted.csv`.split(" "),
+    { cwd },
+  );
+  expect(code, stderr).toBe(0);
+  expect(withoutTopology()).toMatchObject(stored);
+});
+
 test.for([
   ["verdicts", "--loss 0,1 --timeout 2s", 3],
   ["questions", "--loss 0,0.5", 0],
