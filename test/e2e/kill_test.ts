@@ -48,7 +48,9 @@ test("counts the random kills among the faults of the summary", LONG, async () =
     /^ +faults .*kill a robot every 300 ms: fired (\d+) times$/m.exec(stdout)?.[1],
   );
   // The run may end between a kill and the report that its robot is down.
-  expect(kills - stdout.match(/ s {2}r\d is down$/gm)!.length, stdout).toBeOneOf([0, 1]);
+  expect(kills - stdout.match(/ s {2}r\d is down( \(at .*\))?$/gm)!.length, stdout).toBeOneOf([
+    0, 1,
+  ]);
 });
 
 test("warns but still runs when the --kill-every interval is too short", LONG, async () => {

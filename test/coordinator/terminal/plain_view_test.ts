@@ -62,6 +62,20 @@ test("prints the time at which each event happened, however late it arrives", ()
   ]);
 });
 
+test("keeps the times in order if an event arrives after a later line", () => {
+  const { view, lines } = setUp();
+  const run = viewOf({ known: [20, 0] });
+  vi.advanceTimersByTime(1400);
+  view.update(run, []);
+  view.update(run, [{ kind: "converged", robot: "r2", atMs: STARTED_AT_MS + 1200 }]);
+  // This robot's clock is ahead.
+  view.update(run, [{ kind: "converged", robot: "r3", atMs: STARTED_AT_MS + 9000 }]);
+  vi.advanceTimersByTime(100);
+  view.update(run, [{ kind: "winner", robot: "r1", atMs: STARTED_AT_MS + 1500 }]);
+  expect(lines()[1]).toBe("   1.4 s  r2 knows every word (at 1.2 s)");
+  expect(lines()[3]).toBe("   1.5 s  r1 is the winner");
+});
+
 test("shows the first words that a large group learns", () => {
   const { view, lines } = setUp();
   const group = { robot: "r1-r1000000", robotsStarted: 1e6, total: 20 };
