@@ -273,7 +273,9 @@ export const CAVEATS = {
             ? "the results include this, so use longer timers, fewer robots or more machines"
             : setup!.stream
               ? `the latencies include this, so raise ${option.latency} and ${option.publishEveryMs}, or use fewer robots`
-              : `for comparable rounds, raise ${option.gossipMs}`),
+              : real.result.measurements?.hasTicks === false && !real.result.observation
+                ? "the times include this, so use fewer robots or more machines"
+                : `for comparable rounds, raise ${option.gossipMs}`),
       ],
   },
   churn: {

@@ -244,7 +244,7 @@ export function endingOf(end: RunEnd, { written }: RunTally): RunEnding {
 }
 
 function explainOverload(
-  measurements: Pick<GossipMeasurements, "all" | "end">,
+  measurements: Pick<GossipMeasurements, "all" | "end"> & { readonly hasTicks?: boolean },
   deliveries: RunResult["deliveries"],
   { gossipMs, stream, network, tally, protocolError }: FinishedRun,
 ): string | null {
@@ -257,13 +257,14 @@ function explainOverload(
   if (protocolError !== undefined) return null;
   if (symptoms === undefined)
     return lateTimers ? `the machine could not keep up with the protocol: ${lateTimers}` : null;
-  const interval = stream ? "the stream" : `the interval of ${formatDuration(gossipMs)}`;
+  const interval = `the interval of ${formatDuration(gossipMs)}`;
+  const pace = stream ? "the stream" : measurements.hasTicks === false ? "the protocol" : interval;
   // A paused or slow robot has the same symptoms.
   const subject =
     tally.processFaults.size > 0
       ? "because of faults or load, the run"
       : "the machine or its link to Redis";
-  return `${subject} could not keep up with ${interval}: ${symptoms}${lateTimers ? `; ${lateTimers}` : ""}`;
+  return `${subject} could not keep up with ${pace}: ${symptoms}${lateTimers ? `; ${lateTimers}` : ""}`;
 }
 
 /** Explains a failure in which gossip died out. */

@@ -245,6 +245,23 @@ test.each([
 });
 
 test.each([
+  [
+    false,
+    /the interval of 100 ms: robots ran .* late on average; for comparable rounds, raise --gossip-interval$/,
+  ],
+  [
+    true,
+    /the protocol: messages were 90 ms late on average; the times include this, so use fewer robots or more machines$/,
+  ],
+])("fits the advice on overload to a protocol that ignores ticks: %s", (ignoresTicks, text) => {
+  const work = { ticks: 10, received: 1, lagMs: 90 };
+  const event = measured("r1", { 0: { running: 2 }, 2000: work, 2900: {} }, { ignoresTicks });
+  const { caveats } = verdictOf(factsOf(finished([event])));
+  const { fact, advice } = caveats.find(({ code }) => code === "overload")!;
+  expect(`${fact}; ${advice}`).toMatch(text);
+});
+
+test.each([
   [2, 33],
   [5, 20],
   [40, 10],
