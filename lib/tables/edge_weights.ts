@@ -5,7 +5,7 @@
  */
 import { formatList, quote } from "../format.ts";
 import { type EdgeLayout, wordsOf } from "./edge_columns.ts";
-import { isNumber, latencyReader, UNIT } from "./latency_matrix.ts";
+import { isNumber, latencyReader, refuseRoundTrips, UNIT } from "./latency_matrix.ts";
 import { refuseRow, type Table, type TableRow } from "./table.ts";
 
 /** The `key` is a column's number from 1, or the name in a dictionary. */
@@ -69,6 +69,7 @@ export class EdgeWeights {
   /** Takes the unit from the header, a row below it or a title. @throws InvalidValueError if a weight is no latency. */
   toMilliseconds(text: string, { head, separator }: Table): number[] {
     const { key = "", name = "" } = this.#weight ?? {};
+    refuseRoundTrips(name);
     const [firstLine = 1] = this.lines;
     const { firstLine: belowHeader } = this.#layout;
     const unitRow = head.find(({ line }) => line >= belowHeader && line < firstLine);

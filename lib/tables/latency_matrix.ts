@@ -6,6 +6,7 @@
 import { InvalidValueError } from "../errors.ts";
 import { formatThousands, pluralize, quote } from "../format.ts";
 import { LATENCY_MS_MAX, type LatencyMatrix, REGIONS_MAX } from "../gossip/network.ts";
+import { wordsOf } from "./edge_columns.ts";
 import { isCounting, readTable, refuseRow, type TableRow, TITLE_ROWS_MAX } from "./table.ts";
 
 interface Grid {
@@ -52,6 +53,9 @@ export function parseLatencyMatrix(text: string, file: string): LatencyMatrix {
   });
   if (all.length === 0) throw new InvalidValueError("it is empty");
   const { header, rows } = withoutNotes(namedGrid(all, table.comment) ?? unnamedGrid(all));
+  const titleRows = all.filter(({ line }) => line < rows[0]!.line && line !== header.line);
+  for (const name of [header.cells[0]!, ...titleRows.map(({ cells }) => cells.join(" ").trim())])
+    refuseRoundTrips(name);
   const names = header.cells.slice(1);
   // What a row's name has too, as in east_us, is no unit.
   const rowNames = new Set(rows.map(({ cells }) => cells[0]!.toLowerCase()));
@@ -201,6 +205,15 @@ export function latencyReader(cells: readonly string[], separator: string) {
       ? ms
       : refuse(/^-\.?\d/.test(cell) ? "is negative" : "is not a number of ms, s or us");
   };
+}
+
+/** @throws InvalidValueError if the name of a table's latencies says that they are round trips. */
+export function refuseRoundTrips(name: string): void {
+  const words = wordsOf(name.replace(/\/ ?2\b/, " half"));
+  if (/\b(round ?trip|rtt|ping)s?\b/.test(words) && !/\b(one ?way|half|halved)\b/.test(words))
+    throw new InvalidValueError(
+      `${quote(name)} means round trips, but a latency is one-way; halve the times, and call them "one-way latency"`,
+    );
 }
 
 /** Returns the comma or point in a number such as 1,200, in which it need not be decimal. */

@@ -57,7 +57,7 @@ const traceOf = async (text: string) => {
 
 test("a matrix from a spreadsheet gives the same run as the plain one", async () => {
   const plain = await traceOf("from,north,east\nnorth,0,40.5\neast,90,0\n");
-  expect(await traceOf("Ping;;\r\n;North;East\r\nnorth;;40,5 ms\r\neast;90ms;\r\n")).toBe(plain);
+  expect(await traceOf("Latency;;\r\n;North;East\r\nnorth;;40,5 ms\r\neast;90ms;\r\n")).toBe(plain);
   expect(await traceOf("from,north,east\nnorth,0,90\neast,40.5,0\n")).not.toBe(plain);
 });
 

@@ -40,7 +40,8 @@ test.each([
     title,
     `${title}\n${withValues((ms) => String(ms / 1000))}`,
   ]),
-  ["nanoseconds in the corner", withValues((ms) => String(ms * 1e6)).replace("from", "rtt_ns")],
+  ["nanoseconds in the corner", withValues((ms) => String(ms * 1e6)).replace("from", "delay_ns")],
+  ["a comment about ping", `# Measured with ping\n${PLAIN}`],
   ["a country in the title", `Between regions (US)\n${PLAIN}`],
   [
     "names that end like units",
@@ -126,3 +127,10 @@ test.each([
 ])("refuses the malformed matrix %#", (text, message) => {
   expect(() => parse(text)).toThrow(message);
 });
+
+test.each([PLAIN.replace("from", "RTT"), `Round-trip times,,,\n${PLAIN}`])(
+  "refuses the round trips of %j",
+  (text) => {
+    expect(() => parse(text)).toThrow("means round trips, but a latency is one-way");
+  },
+);
