@@ -307,7 +307,7 @@ function findList({ command, options }: Line): GivenOption | undefined {
 
 /** Excludes the values in which a comma means something else. */
 function isListable({ name }: NamedSetting, value: string): boolean {
-  if (name === "sources") return !value.includes("r");
+  if (name === "sources") return /^[\d\s,]+$/.test(value);
   if (name === "protocol") return protocolOf(value) === undefined;
   return name !== "seed" && name !== "secret";
 }

@@ -8,6 +8,7 @@ import type { LogLevel } from "../lib/platform/logger.ts";
 import type { RunName } from "../robots/redis/keys.ts";
 import type { RunConfig } from "../robots/redis/run_config.ts";
 import type { TopologyChoice } from "../lib/gossip/topology.ts";
+import type { NodeLabels } from "../lib/tables/node_labels.ts";
 import type { ProtocolSource } from "../robots/protocols/compile.ts";
 import type { SettingValues, PlainSettings } from "../robots/settings.ts";
 
@@ -16,6 +17,8 @@ export interface RunOptions extends Omit<RunConfig, "version" | "secret" | "topo
   readonly secret: Uint8Array;
   /** @default the complete graph */
   readonly topology?: TopologyChoice | undefined;
+  /** The labels of the edge list. They are never stored in Redis. */
+  readonly labels?: NodeLabels | undefined;
   /** The code of `protocol`, if that is a file. It is never stored in Redis. */
   readonly protocolSource?: ProtocolSource | undefined;
   /** The settings as the user gave them, for the report's command. */

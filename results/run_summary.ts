@@ -29,6 +29,7 @@ import { columnsOf, printText, printNotice, wrapLine } from "../ui/terminal/wrap
 import { observationLines } from "./observation_lines.ts";
 import { describeNetwork } from "../lib/gossip/network.ts";
 import { formatTopology } from "../lib/gossip/topology.ts";
+import type { NodeLabels } from "../lib/tables/node_labels.ts";
 import { PACKAGE_ROOT } from "../lib/platform/paths.ts";
 import { DEFAULT_PROTOCOL, formatProtocol } from "../robots/protocols/choice.ts";
 import { describeTimedFault, lastsThroughout } from "../lib/faults/describe.ts";
@@ -65,13 +66,16 @@ export interface RunOutcome {
 }
 
 /** Prints the summary or the JSON on stdout, and the caveats on stderr. A cause comes last of all. */
-export function printOutcome(outcome: RunOutcome, json: boolean): void {
+export function printOutcome(outcome: RunOutcome, json: boolean, labels?: NodeLabels): void {
   const { env, stdout } = process;
   const color = hasColor(stdout, env);
   const print = (lines: TerminalLine[]): void =>
     printText(lines.map((line) => `${renderLine(printableLine(line), color)}\n`).join(""));
   const [notes, causes] = noticesOf(outcome);
-  if (json) stdout.write(`${printableJson({ ...outcome.verdict, ...outcome.facts.result })}\n`);
+  if (json)
+    stdout.write(
+      `${printableJson({ ...outcome.verdict, ...outcome.facts.result, labels: labels?.toArray() })}\n`,
+    );
   else print(outcomeLines(outcome, glyphsOf(env)));
   for (const line of notes) printNotice(line);
   if (!json) print(closingLines(outcome, env));

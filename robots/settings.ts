@@ -202,7 +202,8 @@ export const SETTINGS = {
   sources: {
     flag: "--sources",
     group: "Secret",
-    description: "robots that may start with words: a count, or names such as r1+r5-r7",
+    description:
+      "robots that may start with words: a count, names such as r1+r5-r7, or labels of the edge list",
     type: "text",
     defaultText: "all survivors",
   },

@@ -21,7 +21,11 @@ import type { RunDisplay } from "../../coordinator/terminal/run_view.ts";
 import { createDisplay } from "../../coordinator/terminal/display.ts";
 import { robotsInPlan } from "../../lib/faults/plan.ts";
 import { describeFaults } from "../../lib/faults/describe.ts";
-import { findUnknownRobot, hasOwnSecret } from "../../coordinator/settings/resolve.ts";
+import {
+  findUnknownRobot,
+  hasOwnSecret,
+  withoutLabels,
+} from "../../coordinator/settings/resolve.ts";
 import { ROBOTS_MAX, pickSettings, type SettingValues } from "../../robots/settings.ts";
 import { discoverRobots, discoverHosts } from "./discover.ts";
 import { healthBindOption, serveHealth } from "./health.ts";
@@ -41,6 +45,7 @@ import { RunSession } from "./run_session.ts";
 import { RetryUntil } from "./retry_until.ts";
 import { describeLayout } from "../../coordinator/settings/groups.ts";
 import type { ListenOptions } from "../../ui/web/http_server.ts";
+import { printable } from "../../ui/terminal/printable.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 import { outlastOutage } from "../../redis/errors.ts";
 import { formatTopology } from "../../lib/gossip/topology.ts";
@@ -214,7 +219,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
   const options: RunOptions = {
     ...plan,
     ...(flags.control && hasWinner(plan) && { quietMs: given.quietMs ?? DAY_MS }),
-    given,
+    given: withoutLabels(given, plan),
     control: flags.control === true,
     startsPaused: flags.control,
     keepResults: flags.keepResults === true,
@@ -276,6 +281,7 @@ async function perform(flags: Flags, command: Command): Promise<void> {
           display.note(
             `protocol ${formatProtocol(protocol)}, topology ${formatTopology(topology)}`,
           );
+        if (settings.labels) display.note(`labels: ${printable(settings.labels.describe())}`);
         if (settings.robotsPerProcess !== flags.robotsPerProcess)
           display.note(describeLayout(settings));
         announceFaults(display, settings);

@@ -12,6 +12,7 @@ import { lastFaultStartMs } from "../../lib/faults/plan_duration.ts";
 import { DAY_MS, formatDuration, formatThousands, pluralize, quote } from "../../lib/format.ts";
 import { resolveParameters, splitParameters } from "../../lib/gossip/parameters.ts";
 import {
+  formatTopology,
   type GeneratedTopology,
   TOPOLOGY_DEFAULTS,
   topologyProblem,
@@ -78,6 +79,8 @@ export type ResolvedSettings = Pick<
   | "protocol"
   | "protocolSource"
   | "topology"
+  | "labels"
+  | "sources"
   | "stream"
   | "network"
   | "secret"
@@ -143,13 +146,16 @@ export function resolveSettings(
   const hasText = hasOwnSecret(given) || (mode === "real" && !isObserved && !stream);
   const usualWords = stream ? SEVERAL_WORDS : hasWords(gossip) ? defaultWords : 1;
   const secret = secretOf(input, given.words ?? (hasText ? undefined : usualWords));
-  const copies = copiesOf(input, graph.robots, secret.wordCount, faults);
+  const sources = sourcesOf(input, graph);
+  const withSources = { ...input, given: { ...given, sources } };
+  const copies = copiesOf(withSources, graph.robots, secret.wordCount, faults);
   return {
     ...gossip,
     ...graph,
     ...secret,
     ...(stream && { stream }),
     ...networkOf(input, { ...gossip, ...graph }),
+    ...(sources && { sources }),
     copies,
     inboxMax,
     faults,
@@ -159,6 +165,14 @@ export function resolveSettings(
 /** Checks whether the user has given a secret. Unlike a generated one, it may be confidential. */
 export function hasOwnSecret({ secret, secretFile }: SettingValues): boolean {
   return (secret ?? secretFile) !== undefined;
+}
+
+/** Gives the sources by their robots' names, as keys and printed commands have them. */
+export function withoutLabels(
+  given: SettingValues,
+  { sources }: Pick<RunOptions, "sources">,
+): SettingValues {
+  return { ...given, ...(sources && { sources }) };
 }
 
 /** Returns a robot among `names`, which may include ranges, that is not one of the first `robots`. */
@@ -284,6 +298,19 @@ function checkObservedRun(input: UserInput, protocol: ProtocolChoice, plan: Faul
   );
 }
 
+/** Replaces the labels among the sources. @throws UserError (exit code 2) if one is unknown. */
+function sourcesOf(
+  { given: { sources }, names }: UserInput,
+  { labels, topology }: Pick<RunOptions, "labels" | "topology">,
+): string | undefined {
+  if (!labels || !namedSources(sources)) return sources;
+  return labels.toRobots(sources!, (label) => {
+    throw usageError(
+      `cannot use ${names.sources}: no robot of ${formatTopology(topology)} has the name or label ${quote(label)}; it has ${labels.describe()}`,
+    );
+  });
+}
+
 /**
  * Returns the number of robots that start with each word.
  *
@@ -376,7 +403,7 @@ function graphOf(
   text: string,
   { given: settings, names }: UserInput,
   defaultRobots: number = SETTINGS.robots.default,
-): Pick<RunOptions, "robots" | "topology"> {
+): Pick<RunOptions, "robots" | "topology" | "labels"> {
   const { robots = defaultRobots } = settings;
   const { name, given } = splitParameters(text);
   if (Object.hasOwn(TOPOLOGY_DEFAULTS, name)) {
@@ -388,10 +415,10 @@ function graphOf(
   }
   if (text === SETTINGS.topology.default) return { robots };
   if (name === SETTINGS.topology.default) throw new InvalidValueError("it has no parameters");
-  const { size, ...list } = readEdgeList(name, given, settings.latency === FROM_EDGES);
+  const { size, labels, ...list } = readEdgeList(name, given, settings.latency === FROM_EDGES);
   if (settings.robots !== undefined && robots !== size)
     throw new InvalidValueError(`it has ${size} nodes, but ${names.robots} is ${robots}`);
-  return { robots: size, topology: { name: "file", file: text, ...list } };
+  return { robots: size, topology: { name: "file", file: text, ...list }, labels };
 }
 
 function networkOf(

@@ -5,7 +5,7 @@
  * @module
  */
 import { isFaultSetting } from "../../coordinator/settings/faults.ts";
-import { resolveSettings } from "../../coordinator/settings/resolve.ts";
+import { resolveSettings, withoutLabels } from "../../coordinator/settings/resolve.ts";
 import { formatThousands, parseDuration } from "../../lib/format.ts";
 import { splitParameters, withoutParameters } from "../../lib/gossip/parameters.ts";
 import { TOPOLOGY_NAMES } from "../../lib/gossip/topology.ts";
@@ -120,7 +120,7 @@ export function planExperiment(given: SettingLists, options: ExperimentOptions):
         listed.map((list) => [settingColumn(list), cellOf(list, settings[list.name])]),
       ),
     };
-    return { levels, cells, settings, simulation };
+    return { levels, cells, settings: withoutLabels(settings, base), simulation };
   });
   checkSameWords(combinations, names);
   if (options.coverage !== undefined) checkCoverageApplies(combinations[0]!, names);

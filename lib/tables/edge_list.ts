@@ -9,12 +9,15 @@ import { type ParameterValues, resolveParameters } from "../gossip/parameters.ts
 import { type FileTopology, Graph } from "../gossip/topology.ts";
 import { type EdgeLayout, findLayout, isNumeric } from "./edge_columns.ts";
 import { EdgeWeights, findWeights } from "./edge_weights.ts";
+import { NodeLabels } from "./node_labels.ts";
 import { isCounting, readTable, refuseRow, type Table, type TableRow } from "./table.ts";
 
 /** A graph that has each edge once. */
 export interface EdgeList extends Omit<FileTopology, "name" | "file"> {
   /** Number of nodes. */
   readonly size: number;
+  /** Absent if each label is the number or the name of its robot. */
+  readonly labels?: NodeLabels;
 }
 
 interface LabeledEdges {
@@ -311,5 +314,10 @@ function connectedGraph(
   const moved = new Int32Array(ends).map((node) => positions[node]!);
   const keptEnds = next ? moved.filter((node) => node >= 0) : moved;
   const keptMs = latenciesMs?.filter((_, i) => moved[2 * i]! >= 0);
-  return { size: kept.length, ...new Graph(kept.length, keptEnds, keptMs).toList() };
+  const isRenamed = kept.some((node, position) => numbers[node] !== position + 1);
+  return {
+    size: kept.length,
+    ...new Graph(kept.length, keptEnds, keptMs).toList(),
+    ...(isRenamed && { labels: new NodeLabels(kept.map((node) => labels[node]!)) }),
+  };
 }

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
+import { checkProtocol } from "../../lab/mod.ts";
 import { hearsay, onSharedRedis, tempDirectory } from "../support/hearsay.ts";
 import { hearsayInProcess } from "./in_process.ts";
 import { freshRun } from "../support/redis.ts";
@@ -48,6 +49,75 @@ test("an edge list with parameters is still an input that no output replaces", a
     "e.txt": "1 2",
   });
   expect(stderr).toContain("cannot write e.txt: it is an input");
+});
+
+const OFFICES = { "e.csv": "from,to\nOslo,Kyiv\nKyiv,a\u001b[2J\u009b\n" };
+const LABELS = ["Oslo", "Kyiv", "a\u001b[2J\u009b"];
+const CONTROL = /(?!\n)\p{Cc}/u;
+
+test("sim prints the labels safely, and takes them as sources", async () => {
+  const named = await run("sim --topology e.csv --sources r1+r3", OFFICES);
+  expect(named.stdout).toMatch(/^labels +r1 "Oslo", r2 "Kyiv", r3 "a/m);
+  expect(named.stdout).not.toMatch(CONTROL);
+  const labeled = await run(`sim --topology e.csv --sources Oslo,${LABELS[2]}`, OFFICES);
+  expect(labeled.stdout).toBe(named.stdout);
+  const { stdout } = await run("sim --topology e.csv --sources 2 --json", OFFICES);
+  expect(JSON.parse(stdout)).toMatchObject({ labels: LABELS });
+  expect(stdout).not.toMatch(CONTROL);
+  const { code, stderr } = await run("sim --topology e.csv --sources Oslo,Lima", OFFICES);
+  expect(code).toBe(2);
+  expect(stderr).toContain('no robot of e.csv has the name or label "Lima"; it has r1 "Oslo"');
+  expect(stderr).not.toMatch(CONTROL);
+});
+
+const journalOf = async (sources: string) => {
+  const line = `experiment --topology e.csv --sources ${sources} --seeds 1 --jobs 1 --out o.csv`;
+  const { id, questions } = JSON.parse(
+    (await run(line, OFFICES)).read("o.jsonl").split("\n")[1]!,
+  ) as Record<string, unknown>;
+  return { id, questions };
+};
+
+test("an experiment stores the same runs for a label as for its robot", async () => {
+  expect(await journalOf("Kyiv")).toEqual(await journalOf("r2"));
+});
+
+test("a check takes a label as its source, and saves a replay without labels", async () => {
+  const directory = tempDirectory();
+  const topology = join(directory, "e.csv");
+  const protocol = join(directory, "mute.mjs");
+  const out = join(directory, "f.json");
+  writeFileSync(topology, OFFICES["e.csv"]);
+  writeFileSync(protocol, "export default { promisesConvergence: true, start: () => ({}) };");
+  const options = {
+    topology,
+    protocol,
+    out,
+    sources: "Kyiv",
+    seeds: 1,
+    swarm: false,
+    shrink: false,
+  };
+  await expect(checkProtocol(options)).rejects.toThrow("--replay");
+  const replay = readFileSync(out, "utf8");
+  expect(replay).toMatch(/"sources": ?"r2"/);
+  expect(replay).not.toContain("Kyiv");
+});
+
+test("a real run prints the labels, takes one as its source, and stores none", async () => {
+  const cwd = tempDirectory();
+  writeFileSync(join(cwd, "e.csv"), OFFICES["e.csv"]);
+  const name = freshRun();
+  const options = "--topology e.csv --sources Kyiv --words 1 --json".split(" ");
+  const { stdout, stderr } = await hearsay(["run", ...onSharedRedis(name, cwd), ...options], {
+    cwd,
+  });
+  expect(JSON.parse(stdout)).toMatchObject({ status: "passed", labels: LABELS });
+  expect(stderr).toContain('labels: r1 "Oslo", r2 "Kyiv", r3 "a');
+  expect(stdout + stderr).not.toMatch(CONTROL);
+  const stored = readFileSync(join(cwd, name, "run.json"), "utf8");
+  expect(stored).toContain('"sources": "r2"');
+  expect(stored).not.toContain("Kyiv");
 });
 
 const traceOf = async (text: string) => {

@@ -144,7 +144,7 @@ test.each([
 });
 
 test.each(["a b", "r1 r2\nr1 r2"])("reads %j as one edge, not as a header", (text) => {
-  expect(parseEdgeList(text)).toEqual({ size: 2, edges: [0, 1] });
+  expect(parseEdgeList(text)).toMatchObject({ size: 2, edges: [0, 1] });
 });
 
 test.each(["1,0,1\n2,1,1\n2,3,1", "0 1 1\n2 1 1\n3 1 1"])("reads the weighted tree %j", (text) => {

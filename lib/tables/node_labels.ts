@@ -1,0 +1,63 @@
+/**
+ * The labels of an edge list's nodes. They serve only the user's input and output, so no scenario,
+ * journal or configuration has them.
+ *
+ * @module
+ */
+import { formatThousands, quote } from "../format.ts";
+import { robotName } from "../ids.ts";
+import { parseRange } from "../robot_list.ts";
+
+/** `readTable` leaves none in a cell. */
+const SEPARATOR = "\r";
+
+/** More labels would take over five lines of a terminal. */
+const LISTED_MAX = 20;
+
+/** Enough to show how the nodes of a larger graph are numbered. */
+const SAMPLE_SIZE = 3;
+
+export class NodeLabels {
+  /** An array would take four times the memory, and its strings would keep the file's text alive. */
+  readonly #text: string;
+  readonly #count: number;
+
+  /** @param labels The label of each robot, starting with r1. */
+  constructor(labels: readonly string[]) {
+    this.#text = labels.join(SEPARATOR);
+    this.#count = labels.length;
+  }
+
+  /** Returns the label of each robot, starting with r1. */
+  toArray(count = this.#count): string[] {
+    return this.#text.split(SEPARATOR, count);
+  }
+
+  /** Says which robot each label is, or the first few. The caller must escape unprintable characters. */
+  describe(): string {
+    const isShort = this.#count <= LISTED_MAX;
+    const labels = this.toArray(isShort ? LISTED_MAX : SAMPLE_SIZE);
+    const pairs = labels.map((label, i) => `${robotName(i)} ${quote(label)}`).join(", ");
+    return isShort ? pairs : `${pairs}; --json lists all ${formatThousands(this.#count)}`;
+  }
+
+  /**
+   * Replaces the labels in a list such as `London+r7` with their robots. A robot's name wins over a
+   * label, and a label may contain a separator.
+   *
+   * @param onUnknown Gets a part that is neither.
+   */
+  toRobots(list: string, onUnknown: (label: string) => never): string {
+    if (list.split(/[,+]/).every(parseRange)) return list;
+    const labels = this.toArray();
+    const resolve = (text: string): string => {
+      if (parseRange(text)) return text;
+      const spellings = [text, text.trim().normalize()];
+      const index = labels.findIndex((label) => spellings.includes(label));
+      if (index >= 0) return robotName(index);
+      const separator = ["+", ","].find((each) => text.includes(each));
+      return separator ? text.split(separator).map(resolve).join("+") : onUnknown(text);
+    };
+    return resolve(list);
+  }
+}
