@@ -61,6 +61,12 @@ async function expectAgreement(seed: string, steps: number): Promise<void> {
     await page.fill(`#${id}`, `${value}`);
     set(id, value > 0 && describe(value));
   };
+  let killedAtMs = 0;
+  const killOrRevive = async () => {
+    await page.click("#kill");
+    killedAtMs = performance.now();
+    set("kill", !model.has("kill") && "kill r1");
+  };
   const actions = [
     () => slide("loss", (value) => `drop ${value}% of messages`),
     () => slide("duplicate", (value) => `deliver ${value}% of messages 4 times`, 1),
@@ -69,10 +75,7 @@ async function expectAgreement(seed: string, steps: number): Promise<void> {
       await page.click("#cut");
       set("cut", !model.has("cut") && PARTITION);
     },
-    async () => {
-      await page.click("#kill");
-      set("kill", !model.has("kill") && "kill r1");
-    },
+    killOrRevive,
     async () => {
       await command("faults", ...(model.has("cut") ? ["heal"] : ["partition", "r1,r2"]));
       set("cut", !model.has("cut") && PARTITION);
@@ -82,8 +85,10 @@ async function expectAgreement(seed: string, steps: number): Promise<void> {
       begun.push("kill r3");
     },
   ];
-  for (let step = 0; step < steps; step++) {
-    await actions[randomBelow(random, actions.length)]!();
+  // A killed robot restarts by itself after 30 s, which a busy machine reaches within a few steps.
+  const mustRevive = () => model.has("kill") && performance.now() - killedAtMs > 10_000;
+  for (let step = 0; step < steps || mustRevive(); step++) {
+    await (mustRevive() ? killOrRevive : actions[randomBelow(random, actions.length)]!)();
     const active = [...model.values()].sort();
     const labels = [model.has("cut") ? "Heal" : "Partition", model.has("kill") ? "Revive" : "Kill"];
     await expect

@@ -43,12 +43,12 @@ test("a win during a rumor says that the totals may be partial", LONG, async () 
   expect(stderr).toContain("the totals may be partial");
 });
 
+/** The timeout includes the startup, and leaves a busy machine the time to notice a stall. */
+const TIMEOUT = "--timeout 45s";
+
 test("a timeout says that --wait-for-all was waiting for a rumor to stop", LONG, async () => {
   const { run } = await setUp();
-  const result = await finish(
-    run(`--protocol rumor:k=10000 ${GROUP} ${ONE_WORD} --timeout 20s`),
-    1,
-  );
+  const result = await finish(run(`--protocol rumor:k=10000 ${GROUP} ${ONE_WORD} ${TIMEOUT}`), 1);
   expect(result.hasStopped).toBe(false);
   expect(result.stderr).toMatch(/the run failed: .*waiting for the protocol rumor to stop/);
 });
@@ -100,7 +100,7 @@ test("a timeout names the protocol whose messages keep circulating", LONG, async
     "p.js": protocolWith(`for (const peer of robot.neighbors) robot.send(peer, "ping");
       return { onMessage: ({ from }) => robot.send(from, "ping") };`),
   });
-  const { stderr } = await finish(run(`--protocol p.js ${GROUP} --copies 1 --timeout 20s`), 1);
+  const { stderr } = await finish(run(`--protocol p.js ${GROUP} --copies 1 ${TIMEOUT}`), 1);
   expect(stderr).toMatch(/the run failed: .*although the protocol p\.js keeps sending messages/);
 });
 
