@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { predict, THEORY_SCOPE } from "./theory.ts";
+import { predict, THEORY_SCOPES } from "./theory.ts";
 import { capitalize, formatThousands, pluralize } from "../../lib/format.ts";
 import { cumulativeSteps } from "../../lib/gossip/distribution.ts";
 import { PARAMETER_START } from "../../lib/gossip/parameters.ts";
@@ -122,7 +122,8 @@ export function summarize(
     const prediction = mayHaveTheory
       ? predict(base, targetCoverage, common.estimates.traffic?.mean)
       : undefined;
-    if (mayHaveTheory) theoryNotes.add(prediction?.source ?? THEORY_SCOPE);
+    const theoryNote = prediction?.source ?? THEORY_SCOPES.get(base.protocol.name);
+    if (mayHaveTheory && theoryNote) theoryNotes.add(theoryNote);
     return [{ ...common, ...coverage, predictions: prediction?.values ?? {} }];
   });
   const verdict = judgeExperiment(batches, journal, measure, subject);

@@ -20,9 +20,17 @@ export interface Prediction {
   readonly source: string;
 }
 
-/** Says for which options {@linkcode predict} returns something. */
-export const THEORY_SCOPE =
-  "A theoretical curve is drawn only for one word and at least 100 robots on the complete graph, without --bandwidth. Anti-entropy also needs --synchronous, a constant latency below a third of the interval, full coverage and no faults but loss. Rumor mongering has a curve for its residue if there are no faults.";
+const COMMON_SCOPE =
+  "only for one word and at least 100 robots on the complete graph, without --bandwidth";
+
+/** For each protocol that has a model, the options for which {@linkcode predict} returns something. */
+export const THEORY_SCOPES: ReadonlyMap<string, string> = new Map([
+  [
+    "anti-entropy",
+    `Anti-entropy has a theoretical curve ${COMMON_SCOPE}. It also needs --synchronous, a constant latency below a third of the interval, full coverage and no faults but loss.`,
+  ],
+  ["rumor", `Rumor mongering has a theoretical curve for its residue ${COMMON_SCOPE} or faults.`],
+]);
 
 /** The models replace random counts with their expectations, which is inaccurate for fewer robots. */
 const ROBOTS_MIN = 100;

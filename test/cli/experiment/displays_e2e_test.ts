@@ -156,6 +156,22 @@ test("every display says which costs are totals", async () => {
   for (const text of [alone.table, alone.cost]) expect(text).toMatch(/in\s+total/);
 });
 
+test.for([
+  ["flood", []],
+  ["flood,anti-entropy", ["Anti-entropy"]],
+  ["rumor,anti-entropy", ["Rumor mongering", "Anti-entropy"]],
+] as const)(
+  "the page of %s says when there is a theory only for those protocols",
+  async ([protocols, names]) => {
+    const { page, table } = await displays(`--protocol ${protocols} --seeds 1`);
+    const { document } = parseHTML(page);
+    expect(
+      document.querySelector("main")!.textContent.match(/Anti-entropy|Rumor mongering/g) ?? [],
+    ).toEqual(names);
+    expect(table).not.toContain("theor");
+  },
+);
+
 test("a rumor that is still active at the time limit has no total", async () => {
   const { rows } = await displays("--protocol rumor:k=100 --timeout 3s --seeds 1");
   expect(rows).toMatchObject([{ status: "converged", messages_per_robot: "", traffic: "" }]);
