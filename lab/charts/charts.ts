@@ -5,7 +5,11 @@
  * @module
  */
 import { formatDuration, pluralize } from "../../lib/format.ts";
-import { type CumulativeStep, PERCENTILE_NAMES } from "../../lib/gossip/distribution.ts";
+import {
+  type CumulativeStep,
+  PERCENTILE_NAMES,
+  type PercentileName,
+} from "../../lib/gossip/distribution.ts";
 import {
   categoricalAxis,
   type FigureAxis,
@@ -31,11 +35,13 @@ import {
   describeMeasure,
   explainCosts,
   explainCutOff,
+  explainPercentiles,
   type ExperimentSummary,
   type Factor,
   formatMeasure,
-  formatPercentiles,
+  formatPercentile,
   formatUnreached,
+  lacksTicks,
   type MeasureName,
   measureOf,
   shortLevels,
@@ -50,9 +56,13 @@ export type ChartName =
   | "cost"
   | `${"curve" | "array"}-${string}`;
 
+type Statistic = "mean" | PercentileName;
+
 /** The reader's choices. Each has a default that suits the data. */
 export interface ChartView {
   readonly measure?: MeasureName;
+  /** The statistic over runs that the measurement chart draws. */
+  readonly statistic?: Statistic;
   /** Name of the factor on the x axis of the measurement chart. */
   readonly factor?: string;
   readonly cost?: MeasureName;
@@ -77,29 +87,33 @@ export function chartFigure(summary: ExperimentSummary, name: ChartName, view: C
     name === "cost" ||
     ((name === "measurement" || name === "distribution") &&
       measureOf(resolved.measure, summary).kind === "cost");
-  const { measures, note, ...figure } = CHARTS[kind](
-    showsCosts ? withCostPeriods(summary) : summary,
-    resolved,
-  );
+  const {
+    measures,
+    statistic = "mean",
+    note,
+    ...figure
+  } = CHARTS[kind](showsCosts ? withCostPeriods(summary) : summary, resolved);
   const marks = figure.panels.flatMap((panel) => panel.marks);
   const hasMeans = kind !== "distribution" && kind !== "array";
+  const plural = statistic === "mean" ? "means" : "percentiles";
   const notes = [
     marks.length === 0 && "No run has finished.",
     showsCosts && explainCosts(summary),
     explainCutOff(summary, measures),
     note,
-    hasMeans && describeSample(summary, kind),
+    hasMeans && describeSample(summary, kind, plural),
     kind !== "curve" &&
       hasMeans &&
       summary.combinations.some(({ observed, statuses }) => observed && statuses["timed-out"]) &&
-      "The means include runs that timed out.",
+      `The ${plural} include runs that timed out.`,
     marks.some((mark) => mark.kind.startsWith("partial-")) &&
       "In a dashed mean, runs that have ended keep their last value, and runs without a value are omitted.",
-    marks.some(({ isPartial }) => isPartial) &&
+    statistic === "mean" &&
+      marks.some(({ isPartial }) => isPartial) &&
       "A hollow point marked n/N shows a mean of only the n runs out of N that have a value.",
     marks.some(({ kind: markKind, label }) => markKind === "missing" && label?.includes("∞")) &&
       UNREACHED_NOTE,
-    marks.some(({ kind: markKind, label }) => markKind === "missing" && !label?.includes("∞")) &&
+    marks.some(({ kind: markKind, label }) => markKind === "missing" && /\b0\/\d/.test(label!)) &&
       "0/N means that none of the N runs has a value.",
     [figure.x, figure.y].some(({ type, ticks }) => type === "log" && ticks[0]![0] === 0) &&
       "Zero is drawn apart, at the start of the log scale.",
@@ -118,7 +132,9 @@ export function chartFigure(summary: ExperimentSummary, name: ChartName, view: C
   };
 }
 
-export type ResolvedView = ChartView & Required<Pick<ChartView, "measure" | "factor" | "cost">>;
+export type SharedChoice = "measure" | "statistic" | "factor" | "cost";
+
+export type ResolvedView = ChartView & Required<Pick<ChartView, SharedChoice>>;
 
 /** Fills in the choices that all charts share. */
 export function withDefaults(summary: ExperimentSummary, view: ChartView): ResolvedView {
@@ -126,7 +142,13 @@ export function withDefaults(summary: ExperimentSummary, view: ChartView): Resol
   const [factor] = summary.factors.toSorted(
     (a, b) => (b.numbers?.length ?? 0) - (a.numbers?.length ?? 0),
   );
-  return { measure, factor: factor?.name ?? "", cost: defaultCost(summary, measure), ...view };
+  return {
+    measure,
+    statistic: "mean",
+    factor: factor?.name ?? "",
+    cost: defaultCost(summary, measure),
+    ...view,
+  };
 }
 
 function defaultCost(summary: ExperimentSummary, measure: MeasureName): MeasureName {
@@ -138,6 +160,7 @@ function defaultCost(summary: ExperimentSummary, measure: MeasureName): MeasureN
 interface ChartContent extends Omit<Figure, "subtitle" | "notes"> {
   /** The measurements whose final values the chart shows. */
   readonly measures: readonly MeasureName[];
+  readonly statistic?: Statistic;
   readonly note?: string | false;
 }
 
@@ -179,6 +202,7 @@ function withCostPeriods(summary: ExperimentSummary): ExperimentSummary {
 function describeSample(
   { combinations, measure }: ExperimentSummary,
   name: keyof typeof CHARTS,
+  statistics: string,
 ): string | false {
   const countOf = ({ coverageSampleMs, observed, estimates }: CombinationSummary): number => {
     if (name === "coverage") return coverageSampleMs!.length;
@@ -188,42 +212,53 @@ function describeSample(
   const sampled = combinations.find((row) => countOf(row) < countInMeans(row));
   if (sampled === undefined) return false;
   if (countOf(sampled) === 0) return "There are too many combinations to draw single runs.";
-  return `The chart draws ${countOf(sampled)} of a combination's runs, at even ranks of ${name === "coverage" ? name : measure}. The means also include the others.`;
+  return `The chart draws ${countOf(sampled)} of a combination's runs, at even ranks of ${name === "coverage" ? name : measure}. The ${statistics} also include the others.`;
 }
 
 function measurementChart(summary: ExperimentSummary, view: ResolvedView): ChartContent {
-  const { measure } = view;
+  const { measure, statistic } = view;
+  const isMean = statistic === "mean";
   const { along, color } = assignFactors(summary, view);
+  const yOf = ({ estimates, distributions }: CombinationSummary): number =>
+    (isMean ? estimates[measure]?.mean : distributions[measure]?.[statistic]) ?? NaN;
   const xOf = (row: CombinationSummary): number => positionOf(along, row);
   const modes = hasRealRuns(summary) ? 2 : 1;
   const colors = color === along ? 1 : color.levels.length;
   const layout = arrange(summary, along, color, (rows, index) => {
     const isReal = rows[0]!.mode === "real";
     const dodge = ((index % colors) * modes + Number(isReal) + 0.5) / (colors * modes) - 0.5;
-    const predicted = rows.map((row): FigurePoint => [xOf(row), row.predictions[measure] ?? NaN]);
-    const means = rows.map((row): FigurePoint => [xOf(row), row.estimates[measure]?.mean ?? NaN]);
+    // Theory predicts only means.
+    const predicted = isMean
+      ? rows.map((row): FigurePoint => [xOf(row), row.predictions[measure] ?? NaN])
+      : [];
+    const points = rows.map((row): FigurePoint => [xOf(row), yOf(row)]);
     return [
       ...(along.numbers
         ? theoryLines(predicted)
         : predicted.flatMap((point) => theoryLines([point]))),
-      ...(along.numbers && !isReal ? meanLines(means) : []),
+      ...(along.numbers && !isReal ? connectors(points) : []),
       ...rows.flatMap((row, i): FigureMark[] => {
         const estimate = row.estimates[measure];
         const value = color === along && estimate ? formatMeasure(row, measure) : "";
         return [
-          meanMark(row, [measure], [means[i]!], value),
-          ...interval(row, measure, (y) => [xOf(row), y]),
+          isMean || !row.distributions[measure]
+            ? meanMark(row, [measure], [points[i]!], value)
+            : percentileMark(row, measure, statistic, points[i]!, color === along),
+          ...(isMean ? interval(row, measure, (y) => [xOf(row), y]) : []),
           ...runDots(row, measure, () => xOf(row), 0.8 / (colors * modes)),
         ];
       }),
     ].map((mark) => ({ ...mark, dodge }));
   });
+  const y = measureAxis(summary, measure, layout.panels, 1, view.isLogY);
   return {
     ...layout,
     measures: [measure],
-    title: titleOf(summary, [measure], along),
+    statistic,
+    title: titleOf(`${describeMeasure(measure, summary)}, ${statistic} over runs`, along),
     x: factorAxis(along, view.isLogX),
-    y: measureAxis(summary, measure, layout.panels, 1, view.isLogY),
+    y: isMean ? y : { ...y, label: `${statistic} of ${y.label}` },
+    note: !isMean && (explainPercentiles(summary, [measure]).join(" ") || false),
   };
 }
 
@@ -231,8 +266,8 @@ function distributionChart(summary: ExperimentSummary, view: ResolvedView): Char
   const { measure } = view;
   const chart = cumulativeChart(summary, view, measureOf(measure, summary).label, (row) => {
     const { cumulative, runs = 0 } = row.distributions[measure] ?? {};
-    const figures = formatPercentiles(row, measure).map(
-      (text, i) => `${PERCENTILE_NAMES[i]} ${text}`,
+    const figures = PERCENTILE_NAMES.map(
+      (name) => `${name} ${formatPercentile(row, measure, name)}`,
     );
     return cumulative && { cumulative, count: runs, detail: figures.join(", ") };
   });
@@ -424,7 +459,8 @@ function costChart(summary: ExperimentSummary, view: ResolvedView): ChartContent
   const isResidue = kind === "reliability" && view.measure === "residue";
   const isOutcome = kind === "observed" || (kind === "reliability" && !summary.isStream);
   const latency = kind === "latency" ? view.measure : "p50_latency_ms";
-  const unit = view.measure.endsWith("time_ms") ? "time_ms" : "rounds";
+  const usualUnit = summary.combinations.some(lacksTicks) ? "time_ms" : "rounds";
+  const unit = ["time_ms", "rounds"].find((name) => view.measure.endsWith(name)) ?? usualUnit;
   // In an observed run, only the milestones say how fast the words were.
   const speed = summary.observedNames && kind === "milestone" ? view.measure : unit;
   const x = isOutcome ? view.cost : summary.isStream ? latency : speed;
@@ -441,7 +477,7 @@ function costChart(summary: ExperimentSummary, view: ResolvedView): ChartContent
     ]);
     return [
       ...(isResidue && x === "traffic" ? theoryLines(predicted) : []),
-      ...(along.numbers && rows[0]!.mode === "simulated" ? meanLines(means) : []),
+      ...(along.numbers && rows[0]!.mode === "simulated" ? connectors(means) : []),
       ...rows.flatMap((row, i) => {
         const point = means[i]!;
         const name = names[levelIndex(along, row)];
@@ -458,15 +494,14 @@ function costChart(summary: ExperimentSummary, view: ResolvedView): ChartContent
   return {
     ...layout,
     measures: [y, x],
-    title: titleOf(summary, [y, x], along),
+    title: titleOf(`${describeMeasure(y, summary)} against ${describeMeasure(x, summary)}`, along),
     x: measureAxis(summary, x, layout.panels, 0, view.isLogX),
     y: measureAxis(summary, y, layout.panels, 1, view.isLogY ?? (isResidue || undefined)),
   };
 }
 
-function titleOf(summary: ExperimentSummary, measures: MeasureName[], along: Factor): string {
-  const names = measures.map((measure) => describeMeasure(measure, summary));
-  return names.join(" against ") + (along === NO_FACTOR ? "" : `, by ${along.name}`);
+function titleOf(subject: string, along: Factor): string {
+  return along === NO_FACTOR ? subject : `${subject}, by ${along.name}`;
 }
 
 /** Chooses the factor that varies along a series, and the one that gives the series its color. */
@@ -523,26 +558,48 @@ function meanMark(
   const runs = Math.min(...measures.map((measure) => row.estimates[measure]?.runs ?? 0));
   const isPartial = runs < row.runs;
   const unreached = measures.map((measure) => formatUnreached(row, measure)).find(Boolean);
-  const count = unreached
-    ? unreached + (row.mode === "real" ? " real" : "")
-    : formatCount(row, runs);
+  const count = unreached ? unreached + realSuffix(row) : formatCount(row, runs);
   const cutOff = measures.map((measure) => cutOffOf(row, measure)).find(Boolean);
   // A name that is the formatted mean has its mark already.
   const isMarked = runs === 0 || name === formatMeasure(row, measures[0]!);
   const label = [name, !isMarked && cutOff, isPartial && count].filter(Boolean).join(": ");
   if (runs === 0) return { kind: "missing", points, label };
   const values = measures.map((measure) => `${measure} ${formatMeasure(row, measure)}`);
-  const mark = {
-    points,
-    label,
+  const tooltip = `${describeCombination(row)}: ${values.join(", ")}`;
+  return { ...symbolOf(row, "mean"), points, label, isPartial, tooltip };
+}
+
+/** Returns the symbol for a combination's percentile, or a `missing` mark if it is empty. */
+function percentileMark(
+  row: CombinationSummary,
+  measure: MeasureName,
+  percentile: PercentileName,
+  point: FigurePoint,
+  showsValue: boolean,
+): FigureMark {
+  if (Number.isNaN(point[1]))
+    return { kind: "missing", points: [point], label: `empty${realSuffix(row)}` };
+  const value = formatPercentile(row, measure, percentile);
+  // A bound keeps its label even in a crowded chart, where it would otherwise pass for a final value.
+  const isPartial = cutOffOf(row, measure) !== undefined;
+  return {
+    ...symbolOf(row, percentile),
+    points: [point],
+    label: showsValue || isPartial ? value : "",
     isPartial,
-    tooltip: `${describeCombination(row)}: ${values.join(", ")}`,
+    tooltip: `${describeCombination(row)}: ${percentile} of ${measure} ${value}`,
   };
+}
+
+function symbolOf(
+  row: CombinationSummary,
+  statistic: Statistic,
+): Pick<FigureMark, "kind" | "legend"> {
   if (row.runsCongested)
-    return { ...mark, kind: "congested", legend: "mean of runs, some or all over their bandwidth" };
+    return { kind: "congested", legend: `${statistic} of runs, some or all over their bandwidth` };
   if (row.runsOverloaded === 0)
-    return { ...mark, kind: row.mode, legend: `mean of ${row.mode} runs` };
-  return { ...mark, kind: "overloaded", legend: "mean of real runs, some or all overloaded" };
+    return { kind: row.mode, legend: `${statistic} of ${row.mode} runs` };
+  return { kind: "overloaded", legend: `${statistic} of real runs, some or all overloaded` };
 }
 
 function interval(
@@ -574,7 +631,7 @@ function runDots(
   return [{ kind: "run-dots", points, jitter, legend: "one run" }];
 }
 
-function meanLines(points: FigurePoint[]): FigureMark[] {
+function connectors(points: FigurePoint[]): FigureMark[] {
   return splitAtGaps(points)
     .filter((line) => line.length > 1)
     .map((line) => ({ kind: "connector", points: line }));
@@ -632,10 +689,9 @@ function measureAxis(
     .flatMap(([low, high]) => [Math.max(low!, high! / 10), high!])
     .map((end) => Math.min(end, limit));
   // The title has room for the explanation in parentheses, but a small panel does not.
-  const text = (kind === "reliability" ? describeMeasure(measure, summary) : label).replace(
-    / \((?!ms).*/,
-    "",
-  );
+  const text = (
+    kind === "reliability" || kind === "milestone" ? describeMeasure(measure, summary) : label
+  ).replace(/ \((?!ms).*/, "");
   const values = [...means, ...runs, ...ends];
   // These fractions are read against their goal of 1, whereas a residue matters however small it is.
   if (measure === "delivered" || measure === "reached_all")
@@ -660,8 +716,12 @@ function levelNames(factor: Factor): string[] {
   return shortLevels(factor).map((level) => `${factor.name} ${level}`.trim());
 }
 
-function formatCount({ mode, runs }: CombinationSummary, count: number): string {
-  return `${count}/${runs}${mode === "real" ? " real" : ""}`;
+function formatCount(row: CombinationSummary, count: number): string {
+  return `${count}/${row.runs}${realSuffix(row)}`;
+}
+
+function realSuffix({ mode }: CombinationSummary): string {
+  return mode === "real" ? " real" : "";
 }
 
 function describeCombination({ levels, mode }: CombinationSummary): string {

@@ -4,7 +4,14 @@
  * @module
  */
 import { element, find } from "../../ui/web/client/dom.ts";
-import { chartFigure, type ChartName, chartSvg, type ChartView, withDefaults } from "./charts.ts";
+import {
+  chartFigure,
+  type ChartName,
+  chartSvg,
+  type ChartView,
+  type SharedChoice,
+  withDefaults,
+} from "./charts.ts";
 import { figureSvg } from "./figure.ts";
 import type { ExperimentSummary } from "./summary.ts";
 
@@ -33,7 +40,7 @@ function start(summary: ExperimentSummary): void {
   };
   const drawAll = (): void => {
     const view = withDefaults(summary, shared);
-    for (const select of selects) select.value = view[select.name as "measure" | "factor" | "cost"];
+    for (const select of selects) select.value = view[select.name as SharedChoice];
     for (const name of charts) draw(name);
   };
 
@@ -52,7 +59,8 @@ function start(summary: ExperimentSummary): void {
     find(`#${name} button`).addEventListener("click", () => {
       const svg = chartSvg(summary, name, document, viewOf(name));
       const href = `data:image/svg+xml,${encodeURIComponent(svg)}`;
-      Object.assign(element("a"), { href, download: `${name}.svg` }).click();
+      const suffix = name === "measurement" ? `-${withDefaults(summary, shared).statistic}` : "";
+      Object.assign(element("a"), { href, download: `${name}${suffix}.svg` }).click();
     });
   }
   addEventListener("resize", () => {

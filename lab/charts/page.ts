@@ -4,6 +4,7 @@
  * @module
  */
 import { pluralize } from "../../lib/format.ts";
+import { PERCENTILE_NAMES } from "../../lib/gossip/distribution.ts";
 import { html, type Html, type HtmlPart } from "../../ui/web/html.ts";
 import { dataElement, renderDocument } from "../../ui/web/page.ts";
 import { loadPageScript } from "../../ui/web/page_script.ts";
@@ -18,7 +19,7 @@ import {
   explainIntervals,
   explainPercentiles,
   formatMeasure,
-  formatPercentiles,
+  formatPercentile,
   formatUnreached,
   measureNames,
   type MeasureName,
@@ -52,8 +53,10 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
   const title =
     factors.length === 0 ? runs : `${runs}, varying ${new Intl.ListFormat("en").format(factors)}`;
   const describe = (name: MeasureName): string => describeMeasure(name, summary);
+  const isMeasured = (name: MeasureName): boolean =>
+    combinations.some((row) => row.estimates[name] ?? formatUnreached(row, name));
   // With a target of 99%, `rounds` and `p99_rounds` are the same measurement, so list only one.
-  const measures = [summary.measure, ...measureNames(summary)].filter(
+  const measures = [summary.measure, ...measureNames(summary).filter(isMeasured)].filter(
     (name, i, all) => all.map(describe).indexOf(describe(name)) === i,
   );
   const costs = chartedCosts(summary);
@@ -61,6 +64,7 @@ export async function renderExperimentPage(summary: ExperimentSummary): Promise<
   const logY = html`<label><input type="checkbox" name="isLogY" /> Log y</label>`;
   const controls = [
     select("Measurement", "measure", measures, describe),
+    select("Statistic", "statistic", ["mean", ...PERCENTILE_NAMES], String),
     factors.length > 1 && select("X axis", "factor", factors, String),
   ];
   const curves = summary.observedNames
@@ -165,7 +169,9 @@ function tableRow(
     const unreached = formatUnreached(row, name);
     const percentiles =
       (row.distributions[name]?.runs ?? 0) > 1 &&
-      html`<br /><span class="hint">${formatPercentiles(row, name).join(" / ")}</span>`;
+      html`<br /><span class="hint"
+          >${PERCENTILE_NAMES.map((each) => formatPercentile(row, name, each)).join(" / ")}</span
+        >`;
     if (unreached) return [html`<strong>${unreached}</strong>`, percentiles];
     const estimate = row.estimates[name];
     const runs = estimate?.runs ?? 0;

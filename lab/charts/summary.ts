@@ -5,7 +5,7 @@
  */
 import type { RunVerdict } from "../../lib/gossip/result.ts";
 import { COST_NAMES, type CostName, COSTS } from "../../lib/gossip/measurements.ts";
-import { type CumulativeStep, PERCENTILE_NAMES } from "../../lib/gossip/distribution.ts";
+import { type CumulativeStep, type PercentileName } from "../../lib/gossip/distribution.ts";
 import { formatObserved } from "../../lib/gossip/observation.ts";
 import type { RunMode } from "../../robots/settings.ts";
 import { formatFixed } from "../../lib/format.ts";
@@ -17,7 +17,7 @@ import { formatFixed } from "../../lib/format.ts";
  * - `cost` covers the {@linkcode CostPeriod} of the run's protocol.
  * - `reliability` is a fraction that says how far gossip got. A run lacks it if it ended at a target
  *   below full coverage.
- * - `milestone` is read at a fixed coverage.
+ * - `milestone` is read at a fixed coverage. Its label names the robots, lest it pass for a percentile over runs.
  */
 const MEASURES = {
   rounds: { label: "rounds", kind: "speed" },
@@ -40,12 +40,12 @@ const MEASURES = {
     kind: "reliability",
   },
   reached_all: { label: "probability of reaching every survivor", kind: "reliability" },
-  p50_rounds: { label: "rounds to 50% coverage", kind: "milestone" },
-  p90_rounds: { label: "rounds to 90% coverage", kind: "milestone" },
-  p99_rounds: { label: "rounds to 99% coverage", kind: "milestone" },
-  p50_time_ms: { label: "time (ms) to 50% coverage", kind: "milestone" },
-  p90_time_ms: { label: "time (ms) to 90% coverage", kind: "milestone" },
-  p99_time_ms: { label: "time (ms) to 99% coverage", kind: "milestone" },
+  p50_rounds: { label: "rounds to reach 50% of survivors", kind: "milestone" },
+  p90_rounds: { label: "rounds to reach 90% of survivors", kind: "milestone" },
+  p99_rounds: { label: "rounds to reach 99% of survivors", kind: "milestone" },
+  p50_time_ms: { label: "time (ms) to reach 50% of survivors", kind: "milestone" },
+  p90_time_ms: { label: "time (ms) to reach 90% of survivors", kind: "milestone" },
+  p99_time_ms: { label: "time (ms) to reach 99% of survivors", kind: "milestone" },
 } as const;
 
 /**
@@ -315,17 +315,19 @@ export function costColumn(name: CostName): SnakeCase<CostName> {
   return name.replaceAll(/[A-Z]/g, "_$&").toLowerCase() as SnakeCase<CostName>;
 }
 
-/** Describes a measurement for a heading: `rounds to 99% coverage`. */
+/** Describes a measurement for a heading: `rounds to reach 99% of robots`. */
 export function describeMeasure(name: MeasureName, summary: ExperimentSummary): string {
   const { targetCoverage, hasPermanentCrashes } = summary;
   const { label, kind } = measureOf(name, summary);
-  const neutralLabel = hasPermanentCrashes ? label : label.replace("survivor", "robot");
+  const noun = hasPermanentCrashes ? "survivor" : "robot";
+  const neutralLabel = label.replace("survivor", noun);
   if (kind === "observed") return `final ${label}`;
   if (targetCoverage === undefined) {
     const isTotal = kind === "speed" || (kind === "cost" && !name.endsWith("_per_delivery"));
     return isTotal ? `${label} until the end` : neutralLabel;
   }
-  const toTarget = targetCoverage === 1 ? "to converge" : `to ${100 * targetCoverage}% coverage`;
+  const toTarget =
+    targetCoverage === 1 ? "to converge" : `to reach ${100 * targetCoverage}% of ${noun}s`;
   if (kind === "speed") return `${label} ${toTarget}`;
   if (kind !== "cost") return neutralLabel;
   const periods = costPeriods(summary).map((period) =>
@@ -426,12 +428,14 @@ export function formatMeasure(row: CombinationSummary, name: MeasureName): strin
   return markCutOff(formatEstimate(row.estimates[name]!), row, name);
 }
 
-/** Formats the median, p95 and p99 of a measurement, with `-` for an empty one, and marks a bound. */
-export function formatPercentiles(row: CombinationSummary, name: MeasureName): string[] {
-  return PERCENTILE_NAMES.map((percentile) => {
-    const value = row.distributions[name]?.[percentile] ?? null;
-    return value === null ? "-" : markCutOff(formatObserved(value), row, name);
-  });
+/** Formats a percentile of a measurement, with `-` for an empty one, and marks a bound. */
+export function formatPercentile(
+  row: CombinationSummary,
+  name: MeasureName,
+  percentile: PercentileName,
+): string {
+  const value = row.distributions[name]?.[percentile] ?? null;
+  return value === null ? "-" : markCutOff(formatObserved(value), row, name);
 }
 
 /** Returns the sentences that say why percentiles of these measurements may be empty. */

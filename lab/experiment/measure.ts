@@ -64,5 +64,5 @@ export function firstRunsCheck(
 }
 
 function describeUnknown(measure: string, names: readonly string[]): string {
-  return `--measure must be one of ${names.join(", ")}, got ${quote(measure)}`;
+  return `--measure must be one of ${names.join(", ")}, got ${quote(measure)}. For the median, p95 or p99 over runs, name the measurement: the table has all three, and the page charts them under Statistic`;
 }

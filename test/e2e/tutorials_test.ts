@@ -3,6 +3,7 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { expect, onTestFinished, test } from "vitest";
 
 import { cliOf, environmentOf } from "../../redis/server/binary.ts";
@@ -240,6 +241,14 @@ test(
     expect((await hearsay(swarm, options)).code).toBe(0);
     await expectRun(tutorial);
     expect(tutorial.isFinished).toBe(true);
+    const browser = await startChromium();
+    onTestFinished(() => browser.close());
+    const { page } = await openWatched(browser);
+    await page.goto(pathToFileURL(join(tutorial.cwd, "retry.html")).href);
+    await page.getByLabel("Statistic").selectOption("p99");
+    expect(await page.textContent("#measurement .figure")).toMatch(
+      /p99 of time_ms 405[^]* 715[^]* 1,315/,
+    );
   },
 );
 

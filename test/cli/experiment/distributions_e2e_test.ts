@@ -8,7 +8,7 @@ import { chartFigure } from "../../../lab/charts/charts.ts";
 import { percentilesOf, runExperiment } from "../../../lab/mod.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { hearsayInProcess } from "../in_process.ts";
-import { type CsvRecord, experiment } from "./support.ts";
+import { experiment, recount } from "./support.ts";
 
 /** A run times out without `spread` if its draw is above `limit`. */
 const SKEWED = `export default {
@@ -28,15 +28,6 @@ function directoryWith(protocol: string): string {
   const cwd = tempDirectory();
   writeFileSync(join(cwd, "mine.mjs"), protocol);
   return cwd;
-}
-
-/** Returns the smallest value that covers the percentage of the rows, or null if none does. */
-function recount(rows: readonly CsvRecord[], name: string, percent: number): number | null {
-  const values = rows.map((row) => parseFloat(row[name]!)).filter(Number.isFinite);
-  const covering = values.filter(
-    (limit) => 100 * values.filter((value) => value <= limit).length >= percent * rows.length,
-  );
-  return covering.length > 0 ? Math.min(...covering) : null;
 }
 
 test("every display has the percentiles of all runs, also after resuming with other workers", async () => {
@@ -90,6 +81,12 @@ test.for([
   expect([median, p95, p99]).toEqual(
     [50, 95, 99].map((percent, i) => (i < count! ? recount(rows, "spread", percent) : null)),
   );
+  const kinds = (["median", "p95", "p99"] as const).map(
+    (statistic) =>
+      chartFigure(summary, "measurement", { measure: "spread", statistic }).panels[0]!.marks[0]!
+        .kind,
+  );
+  expect(kinds).toEqual([0, 1, 2].map((i) => (i < count! ? "simulated" : "missing")));
 });
 
 test("runs that timed out rank last without a value, and mark the percentiles with one", async () => {
@@ -107,6 +104,18 @@ test("runs that timed out rank last without a value, and mark the percentiles wi
   expect(notes.join()).toContain("ends below 100%");
   expect(summaryLines(summary, {}).join(" ")).toMatch(/\d +- +- .*without a value rank last/);
   expect(summaryLines({ ...summary, measure: "time_ms" }, {}).join()).toMatch(/≥ 100 +≥ 100/);
+
+  const empty = chartFigure(summary, "measurement", { statistic: "p95" });
+  expect(empty.panels[0]!.marks).toMatchObject([
+    { kind: "missing", label: "empty" },
+    { kind: "run-dots" },
+  ]);
+  expect(empty.notes.join()).toContain("without a value rank last");
+  expect(empty.notes.join()).not.toMatch(/0\/N|mean/);
+  const bound = chartFigure(summary, "measurement", { measure: "time_ms", statistic: "p99" });
+  expect(bound.panels[0]!.marks[0]).toMatchObject({ label: "≥ 100", isPartial: true });
+  expect(bound.notes.join()).toContain("lower bounds (≥)");
+  expect(bound.notes.join()).not.toContain("mean");
 });
 
 test("a latency that some runs never reach has a median, but no mean", async () => {
@@ -119,7 +128,20 @@ test("a latency that some runs never reach has a median, but no mean", async () 
     median: recount(rows, "p99_latency_ms", 50)!,
     p95: null,
   });
+  const view = { measure: "p99_latency_ms", statistic: "median" } as const;
+  expect(chartFigure(summary, "measurement", view).panels[0]!.marks).toMatchObject([
+    { points: [[0, recount(rows, "p99_latency_ms", 50)]] },
+  ]);
 });
+
+test.for(["p99", "p99_time_ms"])(
+  "refuses --measure %s, and says where percentiles are",
+  async (name) => {
+    await expect(experiment(`--measure ${name}`)).rejects.toThrow(
+      /p99 over runs, name the measurement: the table .* the page charts them under Statistic/,
+    );
+  },
+);
 
 /** Each robot reports its number times the round, which the observer lists in descending order. */
 function arrayProtocol(result: string): string {

@@ -45,6 +45,15 @@ export function meanRounds({ summary }: ExperimentOutput): number[] {
   return summary.combinations.map(({ estimates }) => estimates.rounds!.mean);
 }
 
+/** Returns the smallest value that covers the percentage of the rows, or null if none does. */
+export function recount(rows: readonly CsvRecord[], name: string, percent: number): number | null {
+  const values = rows.map((row) => parseFloat(row[name]!)).filter(Number.isFinite);
+  const covering = values.filter(
+    (limit) => 100 * values.filter((value) => value <= limit).length >= percent * rows.length,
+  );
+  return covering.length > 0 ? Math.min(...covering) : null;
+}
+
 /** Pushes all known words in every round, or throws if its parameter `fails` is set. */
 export const PUSH_PROTOCOL = `export default {
   promisesConvergence: true,

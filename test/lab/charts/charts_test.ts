@@ -2,7 +2,7 @@
 import { parseHTML } from "linkedom";
 import { expect, it } from "vitest";
 
-import { chartSvg } from "../../../lab/charts/charts.ts";
+import { chartFigure, chartSvg } from "../../../lab/charts/charts.ts";
 import { describeMeasure } from "../../../lab/charts/summary.ts";
 import { SUMMARIES } from "./summaries.ts";
 
@@ -21,6 +21,31 @@ it.each(Object.entries(SUMMARIES))(
     }
   },
 );
+
+it.each(Object.entries(SUMMARIES))(
+  "draws each p95 of the %s experiment or marks it as absent, without intervals or theory",
+  (_, summary) => {
+    const { document } = parseHTML("<html></html>");
+    for (const isLogY of [false, true]) {
+      const svg = chartSvg(summary, "measurement", document, {
+        statistic: "p95",
+        measure: "rounds",
+        isLogY,
+      });
+      const shown = svg.match(/<\/title><\/(circle|path)>|>empty<|\b0\/20/g) ?? [];
+      expect(shown).toHaveLength(summary.combinations.length);
+      expect(svg).not.toMatch(/NaN|undefined|Infinity|mean of|interval<|theory/);
+    }
+  },
+);
+
+it("labels p99_time_ms as a share of the robots, and as time_ms if that is the target", () => {
+  const summary = { ...SUMMARIES.sizes, targetCoverage: 0.99 };
+  const label = "time (ms) to reach 99% of robots";
+  expect(describeMeasure("p99_time_ms", summary)).toBe(label);
+  expect(describeMeasure("time_ms", summary)).toBe(label);
+  expect(chartFigure(summary, "measurement", { measure: "p99_time_ms" }).y.label).toBe(label);
+});
 
 it("labels the rounds of an observed run without ticks, which a protocol with timers lacks", () => {
   const { targetCoverage: _, ...summary } = Object.values(SUMMARIES)[0]!;

@@ -1,6 +1,6 @@
 /** Tests the page of an experiment, and the files that it saves, in Chromium. */
 import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseHTML } from "linkedom";
 import type { Browser, Page } from "playwright-core";
@@ -16,7 +16,7 @@ import {
   expectOnFirstScreen,
 } from "../../support/accessibility.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
-import { experiment } from "../../cli/experiment/support.ts";
+import { experiment, recount } from "../../cli/experiment/support.ts";
 import { SUMMARIES } from "./summaries.ts";
 
 let browser: Browser;
@@ -142,9 +142,61 @@ it("applies the controls to the charts and to the saved file", async () => {
   expect(await page.textContent("#cost .heading")).toMatch(/^Bytes .* against time/);
   const saved = readFileSync(await save(page, "measurement"), "utf8");
   for (const svg of [saved, await page.innerHTML("#measurement .figure")]) {
-    expect(svg).toContain("Time (ms) to converge, by topology");
+    expect(svg).toContain("Time (ms) to converge, mean over runs, by topology");
     expect(svg).not.toContain("log scale");
   }
+});
+
+/** Has no ticks, and repeats its pushes with a timer. */
+const RETRY_PROTOCOL = `export default {
+  promisesConvergence: true,
+  parameters: { retryMs: 10 },
+  start(robot, { retryMs }) {
+    (function push() {
+      if (robot.known.length > 0) for (const peer of robot.neighbors) robot.send(peer, "push", { words: robot.known });
+      robot.after(retryMs, push);
+    })();
+    return { onMessage() {} };
+  },
+};`;
+
+function retryExperiment(options: string): ReturnType<typeof experiment> {
+  const cwd = tempDirectory();
+  writeFileSync(join(cwd, "retry.mjs"), RETRY_PROTOCOL);
+  return experiment(`--robots 3 --topology line --loss 0.5 --jobs 1 ${options}`, cwd);
+}
+
+it("charts each percentile where the CSV file has it, and names it in the saved file", async () => {
+  const { summary, rows } = await retryExperiment(
+    "--protocol retry.mjs:retryMs=10,20,30 --seeds 150",
+  );
+  const page = await open(summary);
+  expect(basename(await save(page, "measurement"))).toBe("measurement-mean.svg");
+  const levels = [...Map.groupBy(rows, (row) => row["protocol_retryMs"]).values()];
+  for (const [name, percent] of Object.entries({ median: 50, p95: 95, p99: 99 })) {
+    await page.getByLabel("Statistic").selectOption(name);
+    const values = levels.map((runs) => recount(runs, "time_ms", percent)!);
+    await expectAt(page, "#measurement", ".simulated.color-0", values);
+    expect(await texts(page, "#measurement .simulated title")).toEqual(
+      values.map((value) => expect.stringMatching(`${name} of time_ms ${value}$`)),
+    );
+    const file = await save(page, "measurement");
+    expect(basename(file)).toBe(`measurement-${name}.svg`);
+    const svg = readFileSync(file, "utf8");
+    for (const text of ["over runs, by retryMs", "of simulated runs", "of time (ms)"])
+      expect(svg).toContain(`${name} ${text}`);
+    expect(svg).not.toMatch(/mean|interval/);
+  }
+});
+
+it("offers rounds only if a protocol has ticks, and otherwise charts costs against time", async () => {
+  const page = await open(
+    (await retryExperiment("--protocol retry.mjs --measure traffic")).summary,
+  );
+  expect(await page.textContent("main")).not.toMatch(/rounds/i);
+  expect(await page.textContent("#cost .heading")).toContain("against time (ms)");
+  const mixed = await open((await retryExperiment("--protocol retry.mjs,anti-entropy")).summary);
+  expect(await texts(mixed, "#measurement option[value$=rounds]")).toHaveLength(4);
 });
 
 it.each(["measurement", "distribution", "coverage", "cost"] as const)(
