@@ -156,15 +156,19 @@ export class GossipTally extends Tally implements JudgedTally {
   verdict(crash?: string): RunVerdict {
     const { spell, isSwarm = false } = this.#options;
     const facts = { ...this.facts, crash };
-    if (this.runs <= 1) return verdictOf(facts, { spell });
-    const finding = crash === undefined ? describeSweepAnswer(this, isSwarm) : undefined;
-    return verdictOf(facts, { spell, counts: this.#caveats, finding });
+    const isSweep = this.runs > 1;
+    const finding = isSweep && crash === undefined ? describeSweepAnswer(this, isSwarm) : undefined;
+    const verdict = verdictOf(facts, { spell, finding, ...(isSweep && { counts: this.#caveats }) });
+    // A swarm is asked whether there is a bug, and its faults make even good figures look like one.
+    return isSwarm && verdict.status === "passed"
+      ? { ...verdict, answer: `Passed with no violation: ${verdict.answer}` }
+      : verdict;
   }
 }
 
 /** Says what a sweep has found in all of its runs. Only a swarm's seeds differ in their survivors. */
 function describeSweepAnswer(tally: GossipTally, isSwarm: boolean): string {
-  const { totals, runs, failures, answers, setup } = tally;
+  const { totals, runs, failures, answers, setup, runsDisconnected } = tally;
   const { measurements, deliveries, observation } = totals;
   const share = (count: number): string => `${formatThousands(count)} of ${pluralize(runs, "run")}`;
   if (failures > 0) return `${share(failures)} failed`;
@@ -184,9 +188,12 @@ function describeSweepAnswer(tally: GossipTally, isSwarm: boolean): string {
       : `Results of ${pluralize(runs, "run")}`;
   }
   const { all, residue } = measurements;
+  const cause = runsDisconnected
+    ? `; crashes split the graph in ${pluralize(runsDisconnected, "run")}`
+    : "";
   return all?.runs === runs
     ? `${survivors > 1 ? "All " : ""}${who} reconstructed the secret ${describeReading(all, measurements)} on average`
-    : `${percent(1 - residue)} of ${who} got the secret on average, and all in ${share(all?.runs ?? 0)}`;
+    : `${percent(1 - residue)} of ${who} got the secret on average, and all in ${share(all?.runs ?? 0)}${cause}`;
 }
 
 function increase<K>(counts: Map<K, number>, key: K): void {

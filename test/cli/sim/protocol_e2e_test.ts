@@ -220,6 +220,17 @@ describe("a broken promise of convergence", () => {
   });
 });
 
+test("starts a swarm that passes by saying so, although crashes have split the graph", async () => {
+  const line = "--topology line --words 1 --swarm --crash 0.3 --jobs 1";
+  const { code, stdout } = await run(`${line} --seeds 5`);
+  const { answer } = JSON.parse((await run(`${line} --seeds 5 --json`)).stdout);
+  expect(answer).toMatch(/^Passed with no violation: .*; crashes split the graph in \d runs?$/);
+  expect([code, stdout.split("\n")[0]]).toEqual([0, answer]);
+  expect((await run(line)).stdout).toMatch(/^Passed with no violation: /);
+  writeProtocol("return {};");
+  expect((await run(`${line} --protocol mine.js --no-shrink`)).stdout).toMatch(/^The run failed/);
+});
+
 test("is inconclusive if a protocol without a promise never stops", async () => {
   writeProtocol(FLOOD, false);
   const { code, stdout } = await run("--protocol mine.js:repeats=true --robots 3");
