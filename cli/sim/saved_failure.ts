@@ -41,8 +41,8 @@ export async function replayFailure(
   checkReplayOptions(command);
   const { scenario: saved, ...replay } = readReplay(path, SCENARIO_REPLAY);
   if (saved.system === "program") {
-    if (report !== undefined)
-      throw usageError(`cannot use --report with ${path}: it replays a test file`);
+    const unused = report === undefined ? flags.trace && "--trace" : "--report";
+    if (unused) throw usageError(`cannot use ${unused} with ${path}: it replays a test file`);
     const { replayTest } = await import("./test_file.ts");
     return replayTest({ ...replay, scenario: saved }, path, flags, file);
   }

@@ -1,9 +1,11 @@
 /**
  * Turns the steps of a run into the lines of its trace. It omits the ticks and rounds in which nothing
- * happened, and lists every robot's report at the end of a failure.
+ * happened, can fold long stretches without progress, and lists every robot's report at the end of a
+ * failure.
  *
  * @module
  */
+import { pluralize } from "../../lib/format.ts";
 import type { FaultPlan } from "../../lib/faults/plan.ts";
 import { listObserved } from "../../lib/gossip/observation.ts";
 import { robotName } from "../../lib/ids.ts";
@@ -13,8 +15,32 @@ import { formatJson, narrate } from "./narrate.ts";
 /** The steps with which a tick can show that it has done something. */
 const TICK_EFFECTS = new Set(["sent", "persisted", "converged", "done"]);
 
+/** The steps that a protocol can repeat forever while it polls or retries. All others end a stretch. */
+const ROUTINE_STEPS = new Set<SimulationStep["kind"]>([
+  "ticked",
+  "timer-fired",
+  "persisted",
+  "sent",
+  "received",
+  "undelivered",
+  "unsent",
+  "overflowed",
+  "observed",
+]);
+
+/** A folded stretch keeps enough lines to show what repeats, and what leads to the next step. */
+const STRETCH_HEAD_LINES = 12;
+const STRETCH_TAIL_LINES = 6;
+
+/** A stretch of up to this many lines buries nothing, so it stays whole. */
+const UNFOLDED_LINES_MAX = 40;
+
 export class TraceText {
   readonly #plan: FaultPlan;
+  readonly #shouldFold: boolean;
+  /** Number of routine steps since the last other one, and the latest of their lines after the head. */
+  #stretchLength = 0;
+  readonly #stretchLines: string[] = [];
   /** The latest report of each robot that has started, or else its state in words. */
   readonly #states = new Map<number, string>();
   /** The previous step if it was a tick, which is shown only before its effect. */
@@ -25,8 +51,10 @@ export class TraceText {
   #values = listObserved({});
   #finalReports: string[] | undefined;
 
-  constructor(plan: FaultPlan) {
+  /** @param shouldFold Whether one line replaces the middle of each long stretch of routine steps. */
+  constructor(plan: FaultPlan, shouldFold: boolean) {
     this.#plan = plan;
+    this.#shouldFold = shouldFold;
   }
 
   /** Returns the lines that are complete after this step. */
@@ -36,7 +64,7 @@ export class TraceText {
     this.#remember(step);
     if (step.kind === "ticked" || isPlainStart(step)) return [];
     if (step.kind === "reported" || step.kind === "observed") {
-      const lines = this.#roundSteps.at(-1)?.atMs === step.atMs ? [] : this.flush();
+      const lines = this.#roundSteps.at(-1)?.atMs === step.atMs ? [] : this.#endRound();
       if (step.kind === "reported" || this.#hasChanged(step.values)) this.#roundSteps.push(step);
       return lines;
     }
@@ -46,12 +74,12 @@ export class TraceText {
       tick?.atMs === step.atMs &&
       (step.kind === "violated" ||
         (TICK_EFFECTS.has(step.kind) && "robot" in step && step.robot === tick.robot));
-    return [...this.flush(), ...this.#narrate(isEffect ? [tick, step] : [step])];
+    return [...this.#endRound(), ...this.#narrate(isEffect ? [tick, step] : [step])];
   }
 
   /** Returns the lines that are being held back. Call it after the last step. */
   flush(): string[] {
-    return this.#narrate(this.#roundSteps.splice(0));
+    return [...this.#endRound(), ...this.#endStretch()];
   }
 
   /** Every robot's report at the first violation. It is empty without one, or without an observer. */
@@ -59,8 +87,31 @@ export class TraceText {
     return this.#finalReports ?? [];
   }
 
+  #endRound(): string[] {
+    return this.#narrate(this.#roundSteps.splice(0));
+  }
+
   #narrate(steps: readonly SimulationStep[]): string[] {
-    return steps.map((step) => narrate(step, this.#plan));
+    return steps.flatMap((step) => {
+      const line = narrate(step, this.#plan);
+      if (!this.#shouldFold) return line;
+      if (!ROUTINE_STEPS.has(step.kind)) return [...this.#endStretch(), line];
+      if (++this.#stretchLength <= STRETCH_HEAD_LINES) return line;
+      if (this.#stretchLines.push(line) > UNFOLDED_LINES_MAX) this.#stretchLines.shift();
+      return [];
+    });
+  }
+
+  #endStretch(): string[] {
+    const length = this.#stretchLength;
+    const lines = this.#stretchLines.splice(0);
+    this.#stretchLength = 0;
+    if (length <= UNFOLDED_LINES_MAX) return lines;
+    const omitted = pluralize(length - STRETCH_HEAD_LINES - STRETCH_TAIL_LINES, "step");
+    return [
+      `… ${omitted} without progress or faults omitted; add --trace to see them`,
+      ...lines.slice(-STRETCH_TAIL_LINES),
+    ];
   }
 
   #hasChanged(values: Readonly<Record<string, number>>): boolean {

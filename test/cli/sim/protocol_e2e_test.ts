@@ -209,6 +209,25 @@ describe("a broken promise of convergence", () => {
     expect(stdout).toContain("violation reproduced");
   });
 
+  test.for([
+    ["polls on each tick", "return { onTick: poll };"],
+    ["retries on a timer", "(function retry() { poll(); robot.after(70, retry); })(); return {};"],
+  ])("has a replay that folds the steps of a protocol that %s", async ([, body]) => {
+    writeProtocol(`let n = 0; const poll = () => robot.send(robot.neighbors[0], "poll", { data: n++ });
+      ${body}`);
+    await run("--protocol mine.js --robots 2 --no-shrink --save-failure a.json");
+    const all = (await run("--replay a.json --trace")).stdout.split("\n");
+    const folded = (await run("--replay a.json")).stdout.split("\n");
+    expect(all.length).toBeGreaterThan(200);
+    expect(folded.length).toBeLessThan(80);
+    const at = folded.findIndex((line) => line.includes("omitted; add --trace"));
+    const count = Number(/[\d,]+/.exec(folded[at]!)![0].replaceAll(",", ""));
+    expect(folded.toSpliced(at, 1)).toEqual(all.toSpliced(at, count));
+    for (const line of all.slice(at, at + count)) expect(line).toMatch(/ticks|timer|"poll"/);
+    const { stdout } = await run("--replay a.json --json");
+    expect(stdout.match(/"kind":"sent"/g)).toHaveLength(all.join().match(/ sends /g)!.length);
+  });
+
   test("names --deadline if gossip is still active, which lets a slow protocol pass", async () => {
     writeProtocol(
       `let ticks = 0; return { onTick() { if (++ticks > 200) robot.send(robot.randomNeighbors(1)[0], "all", { words: robot.known }); } };`,

@@ -32,6 +32,10 @@ test("finds the same failure as simulate(), and each replays the other's file", 
     code: 2,
     stderr: expect.stringContaining("hearsay sim FILE --replay"),
   });
+  expect(await sim(["--replay", replay, "--trace"])).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining("cannot use --trace with"),
+  });
   const other = await sim([LEASE, "--replay", error.replay!, "--json"]);
   expect(JSON.parse(other.stdout.trim().split("\n").at(-1)!)).toMatchObject({ sameTrace: true });
 
