@@ -22,7 +22,7 @@ import { printNotice } from "../../ui/terminal/wrap.ts";
 import { announceReplayedCode, readReplay } from "../shared/read_replay.ts";
 import { checkReplayOptions, replayRun } from "./replay.ts";
 import { SCENARIO_REPLAY } from "./replay_format.ts";
-import { describeGossip, describeSeriesNetwork } from "./report.ts";
+import { describeGossip, describeSeriesNetwork, printReportPath } from "./report.ts";
 import type { SimEnvironment, SimFlags } from "./request.ts";
 import { prepareLocalRun } from "./single_run.ts";
 
@@ -52,7 +52,7 @@ export async function replayFailure(
     );
   if (file !== undefined)
     throw usageError(`cannot use a test file with ${path}: it replays a built-in system`);
-  const { scenario, protocolSource } = loadRecordedProtocol(saved, path);
+  const { scenario, protocolSource } = loadRecordedProtocol(withGraphName(saved), path);
   checkScenario(scenario, `the replay file ${path}`, environment);
   checkOutputs([[report, PAGE_OUTPUT]], [path, ...inputFiles({}, protocolSource)]);
   const thread = {
@@ -79,11 +79,24 @@ export async function replayFailure(
     .filter(Boolean)
     .join("; ");
   const exitCode = await replayRun({ ...replay, scenario }, simulate, createTally(), size, flags);
+  printReportPath(flags);
   if (protocolSource && protocolSource.sha256 !== saved.protocol.sha256)
     printNotice(
       `note: replayed ${protocolSource.name}${protocolSource.imports?.length ? " and its imports, of which at least one" : ", which"} has changed since the recording`,
     );
   return exitCode;
+}
+
+/** Keeps the header and the report from presenting a shrunk graph as the user's edge list. */
+function withGraphName(scenario: RobotScenario): RobotScenario {
+  const { topology, network: { latency } = {} } = scenario;
+  if (topology?.name !== "file") return scenario;
+  // Older files lack `isContracted`, but their sample of latencies is that of the whole list.
+  const hasLostEdges =
+    latency && "sampleMs" in latency && latency.sampleMs.length > topology.edges.length / 2;
+  if (!topology.isContracted && !hasLostEdges) return scenario;
+  const file = `a merged and renumbered part of ${topology.file}`;
+  return { ...scenario, topology: { ...topology, file } };
 }
 
 /**

@@ -73,6 +73,7 @@ const topology = z.discriminatedUnion(
       edges: z.array(integer(0, ROBOTS_MAX)).readonly(),
       latenciesMs: z.array(latencyMs).readonly().optional(),
       hasUnusedWeights: z.literal(true).optional(),
+      isContracted: z.literal(true).optional(),
     }),
   ],
   {

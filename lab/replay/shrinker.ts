@@ -439,5 +439,5 @@ function contract(topology: FileTopology, robots: number, kept: number): FileTop
     topology.edges.map((robot) => nearest.get(robot)!),
     topology.latenciesMs,
   );
-  return { ...topology, ...merged.toList() };
+  return { ...topology, ...merged.toList(), isContracted: true };
 }

@@ -107,3 +107,11 @@ test("the copy that test --replay saves keeps the release that recorded its trac
     stored,
   ]);
 });
+
+test("a replay file says that its edge list was shrunk", async () => {
+  const cwd = copySamples("0.2.0/replay");
+  expect(await hearsayInProcess(["sim", "--replay", "contracted.json"], { cwd })).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining("renumbered part of line.txt (2 edges)"),
+  });
+});

@@ -209,6 +209,28 @@ describe("a broken promise of convergence", () => {
     expect(stdout).toContain("violation reproduced");
   });
 
+  test("has a replay whose header and report describe the shrunk edge list", async () => {
+    writeProtocol(FLOOD);
+    writeFileSync("edges.txt", "a b 5\nb c 20\nc d 70\n");
+    const line = "--protocol mine.js --topology edges.txt --latency edges --loss 1";
+    await run(`${line} --no-shrink --save-failure whole.json`);
+    expect((await run("--replay whole.json")).stdout).toContain(
+      " on edges.txt (3 edges); latency 5 to 70 ms from",
+    );
+    await run(`${line} --save-failure new.json`);
+    const saved = JSON.parse(readFileSync("new.json", "utf8"));
+    expect(saved.scenario.topology.isContracted).toBe(true);
+    delete saved.scenario.topology.isContracted;
+    writeFileSync("old.json", JSON.stringify(saved));
+    for (const file of ["new.json", "old.json"]) {
+      expect((await run(`--replay ${file} --report a.html`)).stdout).toMatch(
+        /renumbered part of edges.txt \(1 edge\); latency 5 ms from[^]*trace matches[^]*^report +a.html$/m,
+      );
+      for (const text of ["renumbered part of edges.txt", "latency 5 ms from"])
+        expect(readFileSync("a.html", "utf8")).toContain(text);
+    }
+  });
+
   test.for([
     ["polls on each tick", "return { onTick: poll };"],
     ["retries on a timer", "(function retry() { poll(); robot.after(70, retry); })(); return {};"],
@@ -248,6 +270,13 @@ test("starts a swarm that passes by saying so, although crashes have split the g
   expect((await run(line)).stdout).toMatch(/^Passed with no violation: /);
   writeProtocol("return {};");
   expect((await run(`${line} --protocol mine.js --no-shrink`)).stdout).toMatch(/^The run failed/);
+});
+
+test("names the report of a trace, except in JSON", async () => {
+  enterTempDirectory();
+  const line = "--robots 2 --trace --report a.html";
+  expect((await run(line)).stdout).toMatch(/\nreport +a.html\n$/);
+  expect((await run(`${line} --json`)).stdout).toMatch(/\}\n$/);
 });
 
 test("is inconclusive if a protocol without a promise never stops", async () => {
