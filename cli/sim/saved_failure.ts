@@ -89,12 +89,8 @@ export async function replayFailure(
 
 /** Keeps the header and the report from presenting a shrunk graph as the user's edge list. */
 function withGraphName(scenario: RobotScenario): RobotScenario {
-  const { topology, network: { latency } = {} } = scenario;
-  if (topology?.name !== "file") return scenario;
-  // Older files lack `isContracted`, but their sample of latencies is that of the whole list.
-  const hasLostEdges =
-    latency && "sampleMs" in latency && latency.sampleMs.length > topology.edges.length / 2;
-  if (!topology.isContracted && !hasLostEdges) return scenario;
+  const { topology } = scenario;
+  if (topology?.name !== "file" || !topology.isContracted) return scenario;
   const file = `a merged and renumbered part of ${topology.file}`;
   return { ...scenario, topology: { ...topology, file } };
 }

@@ -218,17 +218,11 @@ describe("a broken promise of convergence", () => {
       " on edges.txt (3 edges); latency 5 to 70 ms from",
     );
     await run(`${line} --save-failure new.json`);
-    const saved = JSON.parse(readFileSync("new.json", "utf8"));
-    expect(saved.scenario.topology.isContracted).toBe(true);
-    delete saved.scenario.topology.isContracted;
-    writeFileSync("old.json", JSON.stringify(saved));
-    for (const file of ["new.json", "old.json"]) {
-      expect((await run(`--replay ${file} --report a.html`)).stdout).toMatch(
-        /renumbered part of edges.txt \(1 edge\); latency 5 ms from[^]*trace matches[^]*^report +a.html$/m,
-      );
-      for (const text of ["renumbered part of edges.txt", "latency 5 ms from"])
-        expect(readFileSync("a.html", "utf8")).toContain(text);
-    }
+    expect((await run("--replay new.json --report a.html")).stdout).toMatch(
+      /renumbered part of edges.txt \(1 edge\); latency 5 ms from[^]*trace matches[^]*^report +a.html$/m,
+    );
+    for (const text of ["renumbered part of edges.txt", "latency 5 ms from"])
+      expect(readFileSync("a.html", "utf8")).toContain(text);
   });
 
   test.for([
