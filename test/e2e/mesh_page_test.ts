@@ -19,7 +19,9 @@ const SIGNALS = byTier<NodeJS.Signals>(["SIGINT"], ["SIGTERM"]);
 /** Returns the first example in the guides that starts with `prefix`. */
 function exampleOf(prefix: string): string {
   const text = PAGES.map((page) => readFileSync(join(ROOT, page), "utf8")).join("\n");
-  return blocksOf(text, ["js"]).find((block) => block.startsWith(prefix))!;
+  const example = blocksOf(text, ["js"]).find((block) => block.startsWith(prefix));
+  expect(example, `an example that starts with ${prefix}`).toBeDefined();
+  return example!;
 }
 
 /** Sends a signal, and expects the program to end by itself without an error. */
