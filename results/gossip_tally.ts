@@ -161,7 +161,7 @@ export class GossipTally extends Tally implements JudgedTally {
     const verdict = verdictOf(facts, { spell, finding, ...(isSweep && { counts: this.#caveats }) });
     // A swarm is asked whether there is a bug, and its faults make even good figures look like one.
     return isSwarm && verdict.status === "passed"
-      ? { ...verdict, answer: `Passed with no violation: ${verdict.answer}` }
+      ? { ...verdict, answer: `Passed with no violation. ${verdict.answer}` }
       : verdict;
   }
 }

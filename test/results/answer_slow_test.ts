@@ -71,7 +71,7 @@ const POWER_CUT = '{"rules":[{"kind":"power-cut","everyMs":500,"downMs":300000}]
 test.for([
   ["push-sum --loss 0.3 --seeds 3..5", /^3 runs ended with error 0.0\d+, spread /],
   ["mine.js --seeds 3", /^3 runs ended with up 1 on average$/],
-  ["anti-entropy --swarm --seeds 20 --words 4", /^Passed with no violation: All survivors /],
+  ["anti-entropy --swarm --seeds 20 --words 4", /^Passed with no violation\. All survivors /],
   [
     `push-sum --faults ${POWER_CUT}`,
     /^Inconclusive: the observer was not done after 1,000 rounds$/,

@@ -259,9 +259,9 @@ test("starts a swarm that passes by saying so, although crashes have split the g
   const line = "--topology line --words 1 --swarm --crash 0.3 --jobs 1";
   const { code, stdout } = await run(`${line} --seeds 5`);
   const { answer } = JSON.parse((await run(`${line} --seeds 5 --json`)).stdout);
-  expect(answer).toMatch(/^Passed with no violation: .*; crashes split the graph in \d runs?$/);
+  expect(answer).toMatch(/^Passed with no violation\. .*; crashes split the graph in \d runs?$/);
   expect([code, stdout.split("\n")[0]]).toEqual([0, answer]);
-  expect((await run(line)).stdout).toMatch(/^Passed with no violation: /);
+  expect((await run(line)).stdout).toMatch(/^Passed with no violation\. /);
   writeProtocol("return {};");
   expect((await run(`${line} --protocol mine.js --no-shrink`)).stdout).toMatch(/^The run failed/);
 });
