@@ -21,6 +21,8 @@ import { dataElement, type PageKind, renderDocument } from "../ui/web/page.ts";
 import { MESSAGES, playerElements, SECRET, STATUS } from "../ui/web/player_markup.ts";
 import type { RunVerdict } from "../lib/gossip/result.ts";
 import { formatThousands } from "../lib/format.ts";
+import { robotName } from "../lib/ids.ts";
+import type { NodeLabels } from "../lib/tables/node_labels.ts";
 import { CurveSketch } from "./curve_sketch.ts";
 import {
   arrayChart,
@@ -36,6 +38,9 @@ import { caveatRowsBelowAnswer } from "./verdict.ts";
 
 /** With more robots than this, the ring alone no longer shows who knows how much. */
 const SMALL_RUN_ROBOTS_MAX = 100;
+
+/** The picture of a larger run names no robots, so more labels would only add to the file. */
+const LABELS_MAX = 1000;
 
 export interface ReportContent {
   readonly kind: PageKind;
@@ -58,6 +63,8 @@ export interface ReportContent {
   readonly faults: readonly string[];
   /** Which of those are the demonstration faults of `hearsay run`, if any. */
   readonly demonstrationFaults?: "all" | "some" | undefined;
+  /** The labels of the edge list. The report of a real run has none, because Redis may store it. */
+  readonly labels?: NodeLabels | undefined;
   readonly metadata: RunMetadata;
   readonly blocks: Iterable<RunBlock>;
   /** Absent if the run has no words. */
@@ -105,6 +112,7 @@ export async function reportPage(report: ReportContent): Promise<string> {
         ${hasReplay ? STATUS : html`<p class="hint">${describeCounting(metadata)}, so this report has no replay of the messages.</p>`}
       </div>
       ${words && metadata.groupSizes && groupedSecretElements(metadata)}
+      ${report.labels && labelsElement(report.labels)}
       <h2>Measurements</h2>
       ${figuresList(report)} ${measurementElements(report)}
       ${rowElements(rows.filter((row) => !isBesideChart(row)))}
@@ -117,6 +125,18 @@ export async function reportPage(report: ReportContent): Promise<string> {
       ${words && !metadata.groupSizes && wordElements(metadata, words)} ${hasReplay && MESSAGES}
     </main>`,
   });
+}
+
+function labelsElement(labels: NodeLabels): Html {
+  const isCut = labels.count > LABELS_MAX;
+  return html`<details id="labels" ${labels.count <= SMALL_RUN_ROBOTS_MAX && "open"}>
+    <summary>
+      Labels in the edge list${isCut && `, for the first ${formatThousands(LABELS_MAX)} robots`}
+    </summary>
+    <ul>
+      ${labels.toArray(LABELS_MAX).map((label, i) => html`<li><b>${robotName(i)}</b> <bdi>${label}</bdi></li>`)}
+    </ul>
+  </details>`;
 }
 
 function faultsText({ faults, demonstrationFaults }: ReportContent): string {

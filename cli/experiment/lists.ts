@@ -78,9 +78,10 @@ function sumOf(plans: readonly unknown[]): unknown {
   return given.length > 1 ? given : given[0];
 }
 
-/** Checks whether a comma is inside an inline fault plan, or in a parameter's list: `rumor:k=1,2`. */
+/** Checks whether a comma is inside an inline fault plan, a quoted label, or a parameter's list: `rumor:k=1,2`. */
 function continuesValue(setting: NamedSetting, value: string, next: string): boolean {
   if (value.startsWith("{")) return value.split("{").length > value.split("}").length;
+  if (setting.name === "sources") return /(^|\+)"[^"]*$/.test(value);
   if (setting.type !== "name|file" || withoutParameters(value) === value) return false;
   const nextName = withoutParameters(next);
   const isFile =

@@ -33,7 +33,9 @@ export interface SingleRun {
   readonly thread: SimThreadOptions;
   /** The command that repeats an error of the protocol. */
   readonly repeatCommand: string;
-  readonly report: { path: string; command: string; tally: GossipTally } | undefined;
+  readonly report:
+    | ({ path: string; tally: GossipTally } & Pick<ReportContent, "command" | "labels">)
+    | undefined;
 }
 
 /**
@@ -51,9 +53,9 @@ export async function writeReport(run: SingleRun, plain?: SimulationOutcome): Pr
   const { outcome, ...replay } = recorded;
   const [first] = outcome.violations;
   if (first?.checker === PROTOCOL_ERROR) throw protocolFailure(first.what, run.repeatCommand);
-  const { path, command, tally } = report;
+  const { path, tally, ...shown } = report;
   tally.add(scenario, outcome);
-  const page = await reportPage({ ...reportOf(tally, scenario, outcome), command, ...replay });
+  const page = await reportPage({ ...reportOf(tally, scenario, outcome), ...shown, ...replay });
   writeOutput(path, page, PAGE_OUTPUT, `the report ${path}`);
 }
 

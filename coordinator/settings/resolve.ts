@@ -305,8 +305,9 @@ function sourcesOf(
 ): string | undefined {
   if (!labels || !namedSources(sources)) return sources;
   return labels.toRobots(sources!, (label) => {
+    const meant = labels.suggest(label);
     throw usageError(
-      `cannot use ${names.sources}: no robot of ${formatTopology(topology)} has the name or label ${quote(label)}; it has ${labels.describe()}`,
+      `cannot use ${names.sources}: no robot of ${formatTopology(topology)} has the name or label ${quote(label)}; ${meant ? `did you mean ${meant}?` : `it has ${labels.describe("")}`}`,
     );
   });
 }

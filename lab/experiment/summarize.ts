@@ -277,6 +277,8 @@ function describeSettings(batches: readonly RunBatch[]): string[] {
       publishEveryMs,
       ...times,
       ...given,
+      // The settings have the robots' names where the user gave labels.
+      sources: cells["sources"],
     } as SettingValues;
   });
   return (Object.keys(all[0]!) as SettingName[]).flatMap((key) => {

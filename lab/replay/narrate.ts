@@ -5,7 +5,8 @@
  */
 import { pluralize, quote, ranges } from "../../lib/format.ts";
 import { describeRule } from "../../lib/faults/describe.ts";
-import type { FaultPlan } from "../../lib/faults/plan.ts";
+import { MESSAGE_RULES } from "../../lib/faults/message_rules.ts";
+import { type FaultPlan, isMessageRule } from "../../lib/faults/plan.ts";
 import type { MessageStep, SimulationStep } from "../simulator/step.ts";
 import { listObserved } from "../../lib/gossip/observation.ts";
 import { robotName } from "../../lib/ids.ts";
@@ -56,8 +57,11 @@ function describeStep(step: SimulationStep, plan: FaultPlan): string {
       return `${robotName(step.peer)} is down: ${step.messageId} from ${robotName(step.robot)} is lost`;
     case "unsent":
       return `${step.messageId} from ${robotName(step.robot)} to ${robotName(step.peer)} is dropped: ${step.reason}`;
-    case "altered":
-      return `${formatRoute(step)} is altered (${step.count}): ${formatRule(step.rule, plan)}`;
+    case "altered": {
+      const rule = plan.rules[step.rule];
+      const effect = rule && isMessageRule(rule) ? MESSAGE_RULES[rule.kind].fault : "altered";
+      return `${formatRoute(step)} is ${effect}${step.count > 1 ? ` (${step.count} copies)` : ""}: ${formatRule(step.rule, plan)}`;
+    }
     case "received":
       return `${robotName(step.robot)} receives ${formatLabel(step)} from ${robotName(step.peer)}`;
     case "published":

@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { formatDuration } from "../../lib/format.ts";
 import { KeyedRandom } from "../../lib/random.ts";
 import { publishAtMs, streamEndMs } from "../../lib/gossip/deliveries.ts";
 import { MESSAGES_PER_EXCHANGE } from "../../lib/gossip/measurements.ts";
@@ -138,8 +139,10 @@ export function swarmScenario(
 export function describeSwarmFaultEnd(base: RobotScenario): string {
   const rounds = `${PHASE_PERIODS_MIN} to ${PHASE_PERIODS_MAX} rounds`;
   const short = `faults end ${base.stream ? `${rounds} after one of the words` : `after ${rounds}`}`;
-  if (lateRoundsMax(base) === 0) return `${short}, depending on the seed`;
-  return `${short}; half of the seeds prolong them, and the run, by up to ${base.stream ? "the cool-down" : "its length"}`;
+  const lateRounds = lateRoundsMax(base);
+  if (lateRounds === 0) return `${short}, depending on the seed`;
+  // A generated graph, and with it the exact number, may differ from seed to seed.
+  return `${short}; half of the seeds prolong them, and the run, by up to about ${formatDuration(lateRounds * base.gossipMs)}`;
 }
 
 /**

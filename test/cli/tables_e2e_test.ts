@@ -70,6 +70,25 @@ test("sim prints the labels safely, and takes them as sources", async () => {
   expect(stderr).not.toMatch(CONTROL);
 });
 
+test("a simulation's report lists the labels as text", async () => {
+  const files = { "e.csv": "from,to\nOslo,Kyiv\nKyiv,<i>\n" };
+  const { read } = await run("sim --topology e.csv --report r.html", files);
+  expect(read("r.html").match(/<li><b>r\d.*?<\/li>/g)).toEqual([
+    "<li><b>r1</b> <bdi>Oslo</bdi></li>",
+    "<li><b>r2</b> <bdi>Kyiv</bdi></li>",
+    expect.stringMatching(/^<li><b>r3<\/b> <bdi>&(lt|#60);i&(gt|#62);<\/bdi>/),
+  ]);
+});
+
+test("an experiment shows its source's label, and takes one with a comma in quotes", async () => {
+  const files = { "e.csv": 'from,to\nOslo,Kyiv\nKyiv,"Rome,IT"\n' };
+  const line = "experiment --topology e.csv --seeds 1 --jobs 1 --out o.csv --sources";
+  expect((await run(`${line} Kyiv`, files)).stdout).toContain("sources Kyiv");
+  expect((await run(`${line} Rome,IT`, files)).stderr).toContain('did you mean r3 "Rome,IT"?');
+  const { read } = await run(`${line} "Rome,IT",Oslo,Kyiv+"Rome,IT"`, files);
+  expect(read("o.csv").match(/(?<=--sources )\S+/g)).toEqual(["r3", "r1", "r2+r3"]);
+});
+
 const journalOf = async (sources: string) => {
   const line = `experiment --topology e.csv --sources ${sources} --seeds 1 --jobs 1 --out o.csv`;
   const { id, questions } = JSON.parse(

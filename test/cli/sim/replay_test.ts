@@ -19,7 +19,9 @@ describe("--replay", () => {
     expect(stdout).toMatch(
       /^trace differs from the recording: [0-9a-f]{16} instead of 0123456789abcdef \(the code has changed\)$/m,
     );
-    expect(stdout).toMatch(/^violation not reproduced: fake at 2 ms, r2: bad$/m);
+    expect(stdout).toMatch(
+      /^violation not reproduced: the recording had fake at 2 ms, r2: bad\nPassed with no violation.$/m,
+    );
   });
 
   test("recognizes a recorded violation whose message has since been reworded", async () => {

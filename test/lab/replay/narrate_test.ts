@@ -53,10 +53,6 @@ const CASES: readonly (readonly [object, string])[] = [
     "r2's inbox is full: r1-1-7 from r1 is rejected",
   ],
   [
-    { kind: "altered", rule: 0, count: 2, ...MESSAGE },
-    "r1-1-7 from r1 to r3 is altered (2): rule 1, drop 10% of messages",
-  ],
-  [
     { kind: "refused", robot: 0, peer: 1, messageId: "r2-1-7", reason: "bad checksum" },
     "r1 rejects r2-1-7 from r2: bad checksum",
   ],
@@ -87,4 +83,13 @@ test("shows which robot received a message and which words that robot now knows"
   expect(narrate(step, PLAN)).toBe("     1.000 ms  r3 receives r1-1-7 from r1");
   const then: SimulationStep = { kind: "learned", robot: 2, knows: [0, 1], atMs: 1 };
   expect(narrate(then, PLAN)).toBe("     1.000 ms  r3 now knows words 0-1");
+});
+
+test.for([
+  [{ kind: "delay", delayMs: 20 }, 1, "delayed"],
+  [{ kind: "duplicate", rate: 1, copies: 2 }, 2, "duplicated (2 copies)"],
+  [{ kind: "garbage", rate: 1 }, 1, "corrupted"],
+] as const)("says what %j has done to a message", ([rule, count, effect]) => {
+  const step = { kind: "altered", atMs: 0, rule: 0, count, ...MESSAGE } as const;
+  expect(narrate(step, { rules: [rule] })).toContain(`from r1 to r3 is ${effect}: rule 1, `);
 });

@@ -6,7 +6,13 @@ import { HORIZON_MS } from "../../../lib/simulation/scenario.ts";
 import { robotScenario } from "../../../lab/replay/scenario_schema.ts";
 import { DEFAULT_SCENARIO, type RobotScenario } from "../../../lab/simulator/scenario.ts";
 import { convergenceRounds } from "../../../lib/gossip/spread_rounds.ts";
-import { type Adjustable, roundsAllowed, swarmScenario } from "../../../lab/simulator/swarm.ts";
+import {
+  type Adjustable,
+  describeSwarmFaultEnd,
+  roundsAllowed,
+  swarmScenario,
+} from "../../../lab/simulator/swarm.ts";
+import { parseDuration } from "../../../lib/format.ts";
 import { hash32 } from "../../../lib/random.ts";
 import { parsePlan } from "../../../lib/faults/parse_plan.ts";
 import { RULE_KINDS, robotsInPlan } from "../../../lib/faults/plan.ts";
@@ -186,4 +192,13 @@ test("roundsAllowed includes the quiet period and the fault phase", () => {
   expect(
     endMsMax({ ...DEFAULT_SCENARIO, faultsMs: 1000, convergenceRoundsMax: allowed }),
   ).toBeLessThan(HORIZON_MS);
+});
+
+test("states how far the faults on a long path are prolonged", () => {
+  const base = { ...DEFAULT_SCENARIO, robots: 8, topology: { name: "line" } } as RobotScenario;
+  const [, stated] = /by up to about (.*)/.exec(describeSwarmFaultEnd(base))!;
+  const statedMs = parseDuration(stated!.replaceAll(" ", ""))!;
+  const latestMs = Math.max(...scenarios(300, base).map(({ faultsMs }) => faultsMs));
+  expect(latestMs).toBeGreaterThan(0.9 * statedMs);
+  expect(latestMs).toBeLessThan(1.01 * statedMs + 15 * base.gossipMs);
 });

@@ -16,13 +16,26 @@ test.for<[text: string, labels: string[] | undefined]>([
 test("describes all labels of a small graph, and the first of a large one", () => {
   const labels = Array.from({ length: 21 }, (_, i) => `${i}`);
   expect(new NodeLabels(labels.slice(1)).describe()).toMatch(/^r1 "1", .*, r20 "20"$/);
-  expect(new NodeLabels(labels).describe()).toBe('r1 "0", r2 "1", r3 "2"; --json lists all 21');
+  expect(new NodeLabels(labels).describe()).toBe(
+    'r1 "0", r2 "1", r3 "2" and 18 more, which --json lists',
+  );
+});
+
+test.for([
+  ["Sao Paulo", 'r2 "São Paulo"'],
+  ["london hq", 'r1 "London HQ"'],
+  ["Washington", 'r3 "Washington, D.C."'],
+  ["Lima", undefined],
+  ["", undefined],
+] as const)("suggests for %j the label %s", ([text, meant]) => {
+  expect(new NodeLabels(["London HQ", "São Paulo", "Washington, D.C."]).suggest(text)).toBe(meant);
 });
 
 test.for([
   ["Zu\u0308rich + 30", "r1+r5"],
   ["Zürich,r5-r6", "r1+r5-r6"],
   ["Washington, DC+Zürich", "r2+r1"],
+  ['Zürich+"Washington, DC"', "r1+r2"],
   ["C++", "r3"],
   ["r1+Washington, DC", "r1+r2"],
   ["r1,r2", "r1,r2"],

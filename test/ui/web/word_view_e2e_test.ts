@@ -251,6 +251,7 @@ it("shows the paths, waits and losses of a simulation with restarts", async () =
       expect(await path.allTextContents()).toEqual([
         expect.stringContaining(`The word waited ${Math.round(waitMs).toLocaleString("en-US")} ms`),
       ]);
+      expect(await path.innerText()).not.toMatch(/waited 0 ms(,| at)/);
       expect(await path.locator(".lost").count()).toBe(lost);
       expect(/restarted at/.test(await path.innerText())).toBe(names.join().includes("start"));
     }

@@ -120,8 +120,9 @@ function describeDelays(spread: WordSpread, [root, ...hops]: readonly WordHolder
   const travelS = hops.at(-1)!.atS! - root!.atS - waitS;
   const slowest = hops[waitsS.indexOf(Math.max(...waitsS))]!.parent!.robot;
   const where = hops.length > 1 ? `, longest at ${slowest},` : ` at ${slowest}`;
+  const hasWaited = formatMs(waitS) !== formatMs(0);
   return [
-    `The ${unitOf(spread.run.metadata)} waited ${formatMs(waitS)}${where} and traveled for ${formatMs(travelS)}${describeInboxWaits(spread, hops)}.`,
+    `The ${unitOf(spread.run.metadata)} waited ${formatMs(waitS)}${hasWaited ? where : ""} and traveled for ${formatMs(travelS)}${describeInboxWaits(spread, hops)}.`,
   ];
 }
 
