@@ -195,7 +195,11 @@ test("roundsAllowed includes the quiet period and the fault phase", () => {
 });
 
 test("states how far the faults on a long path are prolonged", () => {
-  const base = { ...DEFAULT_SCENARIO, robots: 8, topology: { name: "line" } } as RobotScenario;
+  const base = {
+    ...DEFAULT_SCENARIO,
+    robots: 8,
+    topology: { name: "line", parameters: {} },
+  } as RobotScenario;
   const [, stated] = /by up to about (.*)/.exec(describeSwarmFaultEnd(base))!;
   const statedMs = parseDuration(stated!.replaceAll(" ", ""))!;
   const latestMs = Math.max(...scenarios(300, base).map(({ faultsMs }) => faultsMs));
