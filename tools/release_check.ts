@@ -69,7 +69,7 @@ const STEPS: readonly Step[] = [
 
 const HELP = `Usage: npm run test:release -- [options] [steps...]
 
-Run the release check, which takes about 100 minutes on two cores, or some of its
+Run the release check, which takes up to three hours on two cores, or some of its
 steps. A step that fails does not stop the later ones.
 
 Steps ("sweep" selects every sweep):
