@@ -133,8 +133,11 @@ async function sendFile(
   // O_NOFOLLOW guards against a symlink swapped in after the check. O_NONBLOCK avoids hanging on a
   // FIFO.
   const flags = constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) | (constants.O_NONBLOCK ?? 0);
-  await using file = await open(real, flags).catch(() => undefined);
+  const file = await open(real, flags).catch(() => undefined);
   if (file === undefined) return false;
+  // The `FileHandle` of Yarn Plug'n'Play is not disposable.
+  await using resources = new AsyncDisposableStack();
+  resources.defer(() => file.close());
   const stats = await file.stat();
   if (stats.isDirectory()) {
     const entries = await readdir(real, { withFileTypes: true });
