@@ -18,7 +18,7 @@ import { installJob } from "./installation.ts";
 import { jobTest } from "./job.ts";
 import type { MachineReport } from "./machine_program.ts";
 import { JOB_MUTANTS } from "./mutants.ts";
-import { drawFrozenStream, drawSlowStart, type Focus, REDIS } from "./scenario.ts";
+import { drawFrozenStream, drawObserved, drawSlowStart, type Focus, REDIS } from "./scenario.ts";
 import { winnerOf } from "../../support/winner.ts";
 
 const MUTANT_SEEDS_MAX = 300;
@@ -289,6 +289,13 @@ describe("a whole run", REQUIRES_SIM_REDIS, () => {
     const { faultsFired, counters } = await simulate(options, jobTest(await installJob()));
     expect(faultsFired).not.toEqual({});
     expect(counters).not.toEqual({});
+  });
+
+  test("gives a true verdict on a measurement that faults have damaged", async () => {
+    const options = { seed: FIRST_SEED, seeds: runs(1, 100) };
+    const focus: Focus = (random) => drawObserved(random, "kill-robot");
+    const { counters } = await simulate(options, jobTest(await installJob(), focus));
+    expect(counters).toHaveProperty(["inconclusive measurements"]);
   });
 
   test("restarts a robot that keeps crashing with backoff, gives it up, and says so", async () => {
