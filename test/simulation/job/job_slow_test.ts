@@ -293,8 +293,8 @@ describe("a whole run", REQUIRES_SIM_REDIS, () => {
 
   test("gives a true verdict on a measurement that faults have damaged", async () => {
     const options = { seed: FIRST_SEED, seeds: runs(1, 100) };
-    const focus: Focus = (random) => drawObserved(random, "kill-robot");
-    const { counters } = await simulate(options, jobTest(await installJob(), focus));
+    const job = jobTest(await installJob(), (random) => drawObserved(random, "kill-robot"));
+    const { counters } = await simulate(options, job);
     expect(counters).toHaveProperty(["inconclusive measurements"]);
   });
 
