@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { availableParallelism, loadavg } from "node:os";
 import { HEARTBEAT_MS } from "../../robots/process/host_protocol.ts";
 
@@ -33,9 +33,17 @@ const CLOCK_TICK_MS = 10;
 /** Minimum assumed load per core, because the load average lags and is always 0 on Windows. */
 const LOAD_PER_CORE_MIN = 2;
 
-/** The scheduler's view of a process on Linux, or else the load of the whole machine. */
+interface ThreadActivity {
+  readonly state: string;
+  readonly cpuMs: number;
+}
+
+/**
+ * The scheduler's view of a process's main thread on Linux, or else the load of the whole machine.
+ * `helpers` describes the other threads as one.
+ */
 export type ProcessActivity =
-  | { readonly state: string; readonly cpuMs: number }
+  | (ThreadActivity & { readonly helpers?: ThreadActivity })
   | { readonly loadPerCore: number };
 
 export class FreezeDetector {
@@ -45,6 +53,7 @@ export class FreezeDetector {
   /** The silence counted so far, or `undefined` if there was a reset since the previous check. */
   #silentMs: number | undefined;
   #cpuMs: number | undefined;
+  #helperCpuMs: number | undefined;
   /** The part of the silence in which the process is known to have computed. */
   #busyMs = 0;
 
@@ -66,7 +75,7 @@ export class FreezeDetector {
 
   /** Records a heartbeat, or that the process has a reason to be silent. */
   reset(): void {
-    this.#silentMs = this.#cpuMs = undefined;
+    this.#silentMs = this.#cpuMs = this.#helperCpuMs = undefined;
     this.#busyMs = 0;
   }
 
@@ -81,10 +90,14 @@ export class FreezeDetector {
     const activity = this.#readActivity();
     if ("loadPerCore" in activity)
       return HEARTBEAT_MS / Math.max(LOAD_PER_CORE_MIN, activity.loadPerCore);
-    const { state, cpuMs } = activity;
+    const { state, cpuMs, helpers } = activity;
     const usedMs = cpuMs - (this.#cpuMs ?? cpuMs);
     this.#cpuMs = cpuMs;
     this.#busyMs += usedMs;
+    const helpedMs = helpers ? helpers.cpuMs - (this.#helperCpuMs ?? helpers.cpuMs) : 0;
+    this.#helperCpuMs = helpers?.cpuMs;
+    // The main thread sleeps while module hooks, such as those of Yarn, load code in another one.
+    if (state === "S" && helpers?.state === "R") return Math.min(usedMs + helpedMs, HEARTBEAT_MS);
     // R means running or waiting for a core. D means waiting for a disk, as a process does when
     // it is swapping, but also when its file system hangs.
     const isWorking = state === "R" || (state === "D" && usedMs > 0);
@@ -92,16 +105,25 @@ export class FreezeDetector {
   }
 }
 
-/** Reads the activity of a process's main thread; see proc_pid_stat(5). */
 export function activityOf(pid: number): ProcessActivity {
   try {
-    const stat = readFileSync(`/proc/${pid}/task/${pid}/stat`, "utf8");
-    // The fields follow the command name, which may itself contain spaces and parentheses.
-    const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-    const userTicks = Number(fields[11]);
-    const systemTicks = Number(fields[12]);
-    return { state: fields[0]!, cpuMs: (userTicks + systemTicks) * CLOCK_TICK_MS };
+    const main = readStat(`${pid}/task/${pid}`);
+    const others = readdirSync(`/proc/${pid}/task`).filter((id) => id !== String(pid));
+    const isHelped =
+      main.state === "S" && others.some((id) => readStat(`${pid}/task/${id}`).state === "R");
+    const cpuMs = readStat(String(pid)).cpuMs - main.cpuMs;
+    return { ...main, helpers: { state: isHelped ? "R" : "S", cpuMs } };
   } catch {
     return { loadPerCore: loadavg()[0]! / availableParallelism() };
   }
+}
+
+/** Reads the activity of a thread, or the CPU time of a whole process; see proc_pid_stat(5). */
+function readStat(directory: string): ThreadActivity {
+  const stat = readFileSync(`/proc/${directory}/stat`, "utf8");
+  // The fields follow the command name, which may itself contain spaces and parentheses.
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  const userTicks = Number(fields[11]);
+  const systemTicks = Number(fields[12]);
+  return { state: fields[0]!, cpuMs: (userTicks + systemTicks) * CLOCK_TICK_MS };
 }

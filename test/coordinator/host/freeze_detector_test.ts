@@ -7,6 +7,10 @@ import {
 } from "../../../coordinator/host/freeze_detector.ts";
 import { REQUIRES_LINUX } from "../../support/requirements.ts";
 
+function waitingFor(state: string, cpuMs: number): ProcessActivity {
+  return { state: "S", cpuMs: 500, helpers: { state, cpuMs } };
+}
+
 test.for<[string, (check: number) => ProcessActivity, number]>([
   ["stopped", () => ({ state: "T", cpuMs: 500 }), 10],
   ["blocked, waking briefly", (check) => ({ state: "S", cpuMs: 10 * check }), 10],
@@ -16,6 +20,9 @@ test.for<[string, (check: number) => ProcessActivity, number]>([
   ["getting a fifth of a core", (check) => ({ state: "R", cpuMs: 200 * check }), 51],
   ["swapping", (check) => ({ state: "D", cpuMs: 100 * check }), 91],
   ["waiting for a core", () => ({ state: "R", cpuMs: 500 }), -1],
+  ["blocked beside idle threads", () => waitingFor("S", 500), 10],
+  ["waiting for a thread with a fifth of a core", (check) => waitingFor("R", 200 * check), 51],
+  ["waiting for a thread that loops", (check) => waitingFor("R", 1000 * check), 11],
   ["on an idle machine without /proc", () => ({ loadPerCore: 0 }), 20],
   ["on a busy machine without /proc", () => ({ loadPerCore: 8 }), 80],
 ])("counts the silence of a process that is %s", ([, activityAt, firstFrozenCheck]) => {
@@ -30,7 +37,7 @@ test.for<[string, (check: number) => ProcessActivity, number]>([
 
 test("reads the state and CPU time of a process", REQUIRES_LINUX, () => {
   const { user, system } = process.threadCpuUsage();
-  expect(activityOf(process.pid)).toEqual({
+  expect(activityOf(process.pid)).toMatchObject({
     state: "R",
     cpuMs: expect.closeTo((user + system) / 1000, -2),
   });
