@@ -7,7 +7,7 @@
 import { existsSync } from "node:fs";
 import { extname } from "node:path";
 import type { Command } from "commander";
-import { nearest } from "../lib/faults/nearest.ts";
+import { nearest } from "../lib/nearest.ts";
 import { durationArgument, parseDuration } from "../lib/format.ts";
 import {
   joinParameters,

@@ -6,7 +6,7 @@
  */
 import { Command, type Option, type ParseOptionsResult } from "commander";
 import { FAULT_KINDS } from "../../workbench/maelstrom/plan.ts";
-import { nearest } from "../../lib/faults/nearest.ts";
+import { nearest } from "../../lib/nearest.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
 import { printNotice } from "../../ui/terminal/wrap.ts";
 

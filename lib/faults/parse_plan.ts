@@ -11,7 +11,7 @@ import { InvalidValueError } from "../errors.ts";
 import { quote } from "../format.ts";
 import { isNodeId } from "../ids.ts";
 import { isObject } from "../json.ts";
-import { nearest } from "./nearest.ts";
+import { nearest } from "../nearest.ts";
 import {
   familyOf,
   type FaultPlan,

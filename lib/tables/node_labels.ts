@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { nearest } from "../faults/nearest.ts";
+import { nearest } from "../nearest.ts";
 import { formatThousands, quote } from "../format.ts";
 import { robotName } from "../ids.ts";
 import { parseRange } from "../robot_list.ts";
