@@ -8,6 +8,7 @@ import { drawCrashTimes } from "../../lib/faults/permanent_crashes.ts";
 import { allFaultsDueMs, planDuration } from "../../lib/faults/plan_duration.ts";
 import { familyOf } from "../../lib/faults/plan.ts";
 import { latencyRangeOf } from "../../lib/gossip/network.ts";
+import { numberOf } from "../../lib/ids.ts";
 import { observedAtMs } from "../../robots/protocols/choice.ts";
 import { callWithTimeout, compileProtocol } from "../../robots/protocols/compile.ts";
 import {
@@ -16,6 +17,7 @@ import {
   ObserverRunner,
 } from "../../robots/protocols/observer.ts";
 import { ProtocolError } from "../../robots/protocols/runner.ts";
+import { membersOf } from "../../robots/redis/robot_groups.ts";
 import { RunCrashes } from "../../robots/redis/run_crashes.ts";
 import type { ObserverInput, ObserverReply, ObserverSettings } from "./observer_child.ts";
 
@@ -50,14 +52,17 @@ function serve({ config, source, plan }: ObserverSettings): void {
   });
   const timeoutMs = Math.ceil(Math.max(CALL_MS_MAX, robots * CALL_MS_PER_ROBOT));
 
-  process.on("message", ({ round, pieces, outcomes }: ObserverInput) => {
+  process.on("message", ({ round, pieces, unreported, outcomes }: ObserverInput) => {
     for (const [index, atMs] of outcomes) runner.recordFault(index, atMs ?? undefined);
     const reports = new Map<number, unknown>();
-    let missingReports = 0;
+    const isUp = (index: number): boolean => crashes.timeMs(index) > observedAtMs(config, round);
+    let missingReports = unreported
+      .flatMap(membersOf)
+      .filter((name) => isUp(numberOf(name) - 1)).length;
     for (const { json, isStandIn } of pieces) {
       for (const [robot, report] of Object.entries(JSON.parse(json) as object)) {
         // The report may have been taken before the crash.
-        if (crashes.timeMs(Number(robot) - 1) <= observedAtMs(config, round)) continue;
+        if (!isUp(Number(robot) - 1)) continue;
         reports.set(Number(robot), report);
         if (isStandIn) missingReports += 1;
       }

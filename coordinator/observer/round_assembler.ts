@@ -28,6 +28,8 @@ export interface AssembledRound {
     readonly json: ReportPiece["reports"];
     readonly isStandIn: boolean;
   }[];
+  /** The processes that were up, but have crashed for good without a report that could stand in. */
+  readonly unreported: readonly RobotId[];
 }
 
 /** All pieces of one round of one process. */
@@ -45,6 +47,8 @@ interface ProcessReports {
   readonly exitsMs: Map<number, number>;
   /** Whether it is known to be up, although it has not reported yet. */
   isExpected: boolean;
+  /** Whether it was not up at time zero. */
+  wasAbsent?: true;
   /** The time at which its stream was last read. Nothing is known about any later time. */
   readAtMs: number;
   /** The time for which rounds have waited since anything arrived from it. */
@@ -115,7 +119,9 @@ export class RoundAssembler {
 
   /** Records that a process was not up at time zero. */
   recordAbsence(group: RobotId): void {
-    this.#processes.get(group)!.isExpected = false;
+    const process = this.#processes.get(group)!;
+    process.isExpected = false;
+    process.wasAbsent = true;
   }
 
   /** Records that a process has exited. Any other name is ignored, such as that of one of its robots. */
@@ -135,22 +141,24 @@ export class RoundAssembler {
   /** Returns a round, or `undefined` if it must wait. Earlier rounds are discarded. */
   assemble(round: number): AssembledRound | undefined {
     const pieces = [];
+    const unreported = [];
     for (const process of this.#processes.values()) discardBefore(process, round);
-    for (const process of this.#processes.values()) {
+    for (const [group, process] of this.#processes) {
       const snapshot = this.#choose(process, round);
       if (snapshot === "wait") return undefined;
-      if (snapshot === "down") continue;
+      if (snapshot === "unreported") unreported.push(group);
+      if (typeof snapshot === "string") continue;
       const isStandIn = snapshot.round !== round || snapshot.isLate;
       for (const json of snapshot.pieces) pieces.push({ json, isStandIn });
     }
-    return { round, pieces };
+    return { round, pieces, unreported };
   }
 
   #timeOf(round: number): number {
     return Math.min(round * this.#gossipMs, this.#lengthMs);
   }
 
-  #choose(process: ProcessReports, round: number): Snapshot | "down" | "wait" {
+  #choose(process: ProcessReports, round: number): Snapshot | "down" | "unreported" | "wait" {
     const { endMs, snapshots, exitsMs, isExpected, readAtMs, silentMs, pause } = process;
     const timeMs = this.#timeOf(round);
     const waitedMs = Math.min(silentMs, readAtMs - timeMs);
@@ -166,7 +174,9 @@ export class RoundAssembler {
       // zero, it may or may not have been replaced by then.
       const isPresumedGone = waitedMs >= SILENCE_MS_MAX && (exitsMs.size > 0 || readAtMs >= endMs);
       if (isExpected && !isPresumedGone) return "wait";
-      return waitedMs < RESTART_NOTICE_MS ? "wait" : "down";
+      if (waitedMs < RESTART_NOTICE_MS) return "wait";
+      const wasUp = !process.wasAbsent && exitsMs.values().every((atMs) => atMs >= endMs);
+      return wasUp ? "unreported" : "down";
     }
     if (pause && timeMs > pause.fromMs && timeMs < pause.untilMs && readAtMs >= timeMs) return last;
     // As far as is known, it was up. If it has exited since, only a replacement can still report.

@@ -93,6 +93,20 @@ test("does not wait for a process that has crashed for good", () => {
   expect(assembler.awaited(1)).toEqual([]);
 });
 
+test.for<[string, (assembler: RoundAssembler) => void, boolean]>([
+  ["has not exited", () => {}, true],
+  ["has exited at its crash", (assembler) => assembler.recordExit(R1, 1, 510), true],
+  ["was killed earlier", (assembler) => assembler.recordExit(R1, 1, 5), false],
+  ["was absent at time zero", (assembler) => assembler.recordAbsence(R1), false],
+])("a process that is silent until its crash and %s", ([, record, isMissing]) => {
+  const { assembler, wait } = setUp(500);
+  record(assembler);
+  wait(3000);
+  const unreported = isMissing ? [R1] : [];
+  expect(assembler.assemble(4)).toEqual({ round: 4, pieces: [], unreported });
+  expect(assembler.assemble(5)).toEqual({ round: 5, pieces: [], unreported: [] });
+});
+
 test("does not wait for a process while the observer has paused it, even in the last round", () => {
   const { assembler, report, wait, show } = setUp();
   report(0);

@@ -61,7 +61,9 @@ export function checkCurve(
     const check = (isTrue: boolean, problem: string): void =>
       assert.ok(isTrue, `${problem}: ${JSON.stringify(row)}`);
     const crashed = crashStop && crashStop.afterMs <= timeMs ? crashStop.robots.length : 0;
-    const isAnyAbsent = robotsUp < groupCount * robotsPerProcess - crashed;
+    // No report can stand in for a process that has been silent until its permanent crash.
+    const unreported = crashStop && crashed === 0 ? missingReports : 0;
+    const isAnyAbsent = robotsUp + unreported < groupCount * robotsPerProcess - crashed;
     check(
       excuses.hasLostHost || (!values["returned"] && (!isAnyAbsent || excuses.hasLostRobot)),
       "a missing report looks like a crash",
