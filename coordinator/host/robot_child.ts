@@ -163,10 +163,11 @@ export class RobotChild {
   /** Pauses the process (SIGSTOP) for `forMs` or until {@linkcode resume} is called. */
   pause(forMs: number): void {
     if (this.#pause !== undefined || this.pid === 0) return;
-    this.#pause = {
-      end: pauseUntilClosed(this.pid),
-      timer: setTimeout(() => this.resume(), forMs),
-    };
+    const end = pauseUntilClosed(this.pid);
+    const timer = setTimeout(() => this.resume(), forMs);
+    this.#pause = { end, timer };
+    // The signal is sent in the next tick, and a busy host must not count that delay as the pause.
+    setImmediate(() => this.#pause?.timer === timer && timer.refresh());
   }
 
   /** Resumes the process (SIGCONT). */
