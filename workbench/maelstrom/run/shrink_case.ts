@@ -1,7 +1,7 @@
 /**
  * Reduces a failing test to a minimal case. Faults, operations, message loss and latency are
- * removed as long as the test still fails with the same anomaly. This requires virtual time,
- * because runs must be reproducible.
+ * removed as long as the test still fails with the same anomaly, and with none that the full test
+ * lacks. This requires virtual time, because runs must be reproducible.
  *
  * @module
  */
@@ -49,7 +49,7 @@ export function anomalyOf({ outcome }: TestResult): string | undefined {
   return outcome.valid === true ? undefined : (outcome.problems[0]?.anomaly ?? "unknown");
 }
 
-/** Reduces a failing test to a minimal case that fails with the same anomaly. */
+/** Reduces a failing test to a minimal case with the same first anomaly and no new ones. */
 export async function shrink(
   failed: TestResult,
   { program, ...options }: CaseShrinkOptions,
@@ -57,13 +57,30 @@ export async function shrink(
   const { plan } = failed.outcome.record;
   // Disable random faults, since the recorded script already contains them.
   const nemesis = { ...plan.nemesis, faults: [] };
-  const original: TestCase = { plan: { ...plan, nemesis }, script: failed.script };
+  const known = kindsOf(failed);
+  // Drop the targets that the full test met. A few operations easily miss them, which would stop
+  // the search.
+  const targets = {
+    availability: known.has("unavailable") ? plan.availability : undefined,
+    expectations: failed.outcome.expectations.flatMap((each) => (each.met ? [] : each.expectation)),
+  };
+  const original: TestCase = { plan: { ...plan, nemesis, ...targets }, script: failed.script };
   const limits = { attemptsMax: TRIALS_MAX, ...options };
   const search = searchSmaller({ case: original, tested: failed }, trialsFrom, limits);
   return driveAsync(search, async (smaller) => {
     const tested = await testInVirtualTime({ ...smaller, program });
-    return anomalyOf(tested) === anomalyOf(failed) ? { case: smaller, tested } : undefined;
+    const isSame = anomalyOf(tested) === anomalyOf(failed) && kindsOf(tested).isSubsetOf(known);
+    return isSame ? { case: smaller, tested } : undefined;
   });
+}
+
+/** Returns the kinds of a test's anomalies. Each operation that never succeeded is its own kind. */
+function kindsOf({ outcome: { problems, record } }: TestResult): Set<string> {
+  return new Set(
+    problems.map(({ anomaly, events: [first] }) =>
+      anomaly === "never-ok" ? `${anomaly} ${record.history[first!]!.f}` : anomaly,
+    ),
+  );
 }
 
 function* trialsFrom(best: () => FailedCase): Trials<TestCase> {

@@ -2,11 +2,13 @@
 import { describe, expect, it } from "vitest";
 
 import { parseReplay, replayText } from "../../../../lib/simulation/replay_file.ts";
+import { parseExpectations } from "../../../../workbench/maelstrom/expectation.ts";
 import { TEST_REPLAY } from "../../../../workbench/maelstrom/run/case_file.ts";
 import { badLinks, DEFAULT_PLAN, type TestPlan } from "../../../../workbench/maelstrom/plan.ts";
 import { testInVirtualTime } from "../../../../workbench/maelstrom/run/run_test.ts";
 import { anomalyOf, shrink } from "../../../../workbench/maelstrom/run/shrink_case.ts";
 import type { Node } from "../../../../workbench/node/node.ts";
+import unreplicated from "../correct/lin_kv.ts";
 
 const PLAN: TestPlan = {
   ...DEFAULT_PLAN,
@@ -19,6 +21,15 @@ const PLAN: TestPlan = {
   latency: { meanMs: 10, distribution: "uniform" },
   delivery: "maelstrom",
   nemesis: { faults: ["partition", "pause"], intervalMs: 1000 },
+};
+
+const LIN_KV: TestPlan = {
+  ...DEFAULT_PLAN,
+  nodes: ["n0", "n1", "n2"],
+  concurrency: 6,
+  rate: 20,
+  timeLimitMs: 10_000,
+  seed: "2",
 };
 
 /**
@@ -34,6 +45,22 @@ function sendOnce(node: Node): void {
   });
   node.on("gossip", ({ body }) => void seen.add(body["element"]));
   node.on("read", () => ({ type: "read_ok", value: [...seen] }));
+}
+
+/** A store that refuses every `cas`. */
+function withoutCas(node: Node): void {
+  const values = new Map<unknown, unknown>();
+  node.on("read", ({ body }) => {
+    if (!values.has(body["key"])) throw node.error("key-does-not-exist");
+    return { type: "read_ok", value: values.get(body["key"]) };
+  });
+  node.on("write", ({ body }) => {
+    values.set(body["key"], body["value"]);
+    return { type: "write_ok" };
+  });
+  node.on("cas", () => {
+    throw node.error("temporarily-unavailable");
+  });
 }
 
 describe("shrink", () => {
@@ -58,6 +85,28 @@ describe("shrink", () => {
     expect(small.plan.faults.rules).toMatchObject([{ kind: "loss", rate: 1 }]);
     expect(small.script.faultEvents).toEqual([]);
     expect(small.script.operations).toHaveLength(1);
+  });
+
+  it.each([
+    ["no targets", {}],
+    ["an availability that it meets", { availability: 0.6 }],
+    ["an expectation that it meets", { expectations: parseExpectations("all.msg-count>100") }],
+  ])("adds no anomaly to a test with %s", async (_, targets) => {
+    const program = unreplicated;
+    const failed = await testInVirtualTime({ plan: { ...LIN_KV, ...targets }, program });
+    const { case: small, tested } = await shrink(failed, { program });
+    for (const { outcome } of [failed, tested])
+      expect(outcome.problems).toMatchObject([{ anomaly: "nonlinearizable" }]);
+    expect(small.script.operations).toHaveLength(4);
+  });
+
+  it("keeps the type of operation that never succeeded", async () => {
+    const plan = { ...LIN_KV, nodes: ["n0"], concurrency: 2 };
+    const failed = await testInVirtualTime({ plan, program: withoutCas });
+    const { tested } = await shrink(failed, { program: withoutCas });
+    expect(tested.outcome.problems).toMatchObject([
+      { anomaly: "never-ok", what: expect.stringContaining("none of 1 cas operations") },
+    ]);
   });
 
   it("returns the original test case when shrinking runs out of attempts or time", async () => {
