@@ -108,11 +108,28 @@ export function parsePlayerUpdate(text: string): PlayerUpdate {
       413,
       `metadata must be at most ${formatThousands(METADATA_BYTES_MAX)} bytes`,
     );
+  // Strict JSON parsers would refuse every page of the leaderboard that lists the player.
+  if (hasLoneSurrogate(metadata))
+    throw new HttpError(400, "metadata must be valid Unicode, got a lone surrogate");
   return { score: "score" in body ? parseScore(body["score"]) : undefined, metadata };
 }
 
-/** Reads a request body. Authorize the request first, so that strangers cannot fill memory. */
+/**
+ * Reads a request body. Authorize the request first, so that strangers cannot fill memory.
+ *
+ * @throws HttpError if the body is too large or is not UTF-8, whichever charset it declares.
+ */
 export async function readText(c: Context, maxSize: number): Promise<string> {
+  const bytes = await readBytes(c, maxSize);
+  try {
+    // Replacing invalid bytes would give different players the same id.
+    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+  } catch {
+    throw new HttpError(400, "body must be UTF-8");
+  }
+}
+
+async function readBytes(c: Context, maxSize: number): Promise<ArrayBuffer | Uint8Array> {
   const checkSize = (size: number): void => {
     if (size > maxSize)
       throw new HttpError(413, `body must be at most ${formatThousands(maxSize)} bytes`);
@@ -120,7 +137,7 @@ export async function readText(c: Context, maxSize: number): Promise<string> {
   const length = c.req.header("content-length");
   if (length !== undefined) {
     checkSize(Number(length));
-    return c.req.text();
+    return c.req.arrayBuffer();
   }
   // Copy each chunk at once. A body can consist of millions of one-byte chunks, and keeping them
   // all would take gigabytes.
@@ -130,7 +147,14 @@ export async function readText(c: Context, maxSize: number): Promise<string> {
     checkSize(body.length + chunk.value.length);
     body.raw(chunk.value);
   }
-  return new TextDecoder().decode(body.finish());
+  return body.finish();
+}
+
+/** Returns whether a name or a string in `value` has a lone surrogate, which JSON can escape. */
+function hasLoneSurrogate(value: unknown): boolean {
+  if (typeof value === "string") return !value.isWellFormed();
+  if (typeof value !== "object" || value === null) return false;
+  return Object.entries(value).some(([key, item]) => !key.isWellFormed() || hasLoneSurrogate(item));
 }
 
 function bytesOf(metadata: Json): number {

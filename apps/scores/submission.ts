@@ -87,6 +87,9 @@ function parseUrlEncodedFields(text: string): BodyFields {
 }
 
 async function parseMultipartFields(text: string, contentType: string): Promise<BodyFields> {
+  // The parser would decode such a part itself, and replace its invalid bytes. RFC 7578 deprecates it.
+  if (/^content-transfer-encoding\s*:\s*base64/im.test(text))
+    throw new HttpError(415, "the parts of a multipart body must be UTF-8 text, got base64");
   try {
     return [...(await new Response(text, { headers: { "content-type": contentType } }).formData())];
   } catch {

@@ -88,7 +88,7 @@ function createApp(
     const [type = ""] = (c.req.header("content-type") ?? "").split(";");
     if (type.trim().toLowerCase() !== "application/json")
       return c.text("Content-Type must be application/json.\n", 415);
-    await execute(await c.req.json());
+    await execute(JSON.parse(decodeBody(await c.req.arrayBuffer())));
     return c.body(null, 204);
   });
   app.onError((error, c) => {
@@ -97,6 +97,14 @@ function createApp(
     return c.text(error.message, isClientError ? 400 : 500);
   });
   return app;
+}
+
+function decodeBody(bytes: ArrayBuffer): string {
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+  } catch {
+    throw new HTTPException(400, { message: "The body must be UTF-8.\n" });
+  }
 }
 
 /** Compares two strings in constant time. Hashing first makes their lengths equal. */

@@ -57,3 +57,45 @@ test.each([
   const init = { headers: { "content-type": JSON_TYPE }, body, duplex: "half" as const };
   expect(await send(await openScores(), "POST /update", init)).toMatchObject({ status });
 });
+
+test("refuses text that is not UTF-8 on every route, and stores nothing", async () => {
+  const node = await openScores();
+  const multipart = "multipart/form-data; boundary=b";
+  const part = (rest: string): string =>
+    `--b\r\nContent-Disposition: form-data; name="playerId"\r\n${rest}\r\n--b--\r\n`;
+  const base64 = part(`Content-Transfer-Encoding: base64\r\n\r\n${btoa("mäki")}`);
+  const requests = [
+    ["POST /update", `${JSON_TYPE}; charset=iso-8859-1`, '{"playerId":"mäki","score":1}', 400],
+    ["POST /update", JSON_TYPE, '{"playerId":"m\\ud800","score":1}', 400, "printable"],
+    ["POST /update", FORM_TYPE, "playerId=mäki&score=1", 400],
+    ["POST /update", FORM_TYPE, "playerId=m%E4ki&score=1", 400],
+    ["POST /update?score=1", multipart, part("\r\nmäki"), 400],
+    ["POST /update?score=1", multipart, base64, 415],
+    ["PUT /players/m%E4ki", JSON_TYPE, '{"score":1}', 400],
+    ["PUT /players/m%ED%A0%80", JSON_TYPE, '{"score":1}', 400],
+    ["PUT /players/p", JSON_TYPE, '{"score":1,"metadata":"mäki"}', 400],
+    ["PUT /players/p", JSON_TYPE, '{"score":1,"metadata":[{"a":"\\ud800"}]}', 400, "surrogate"],
+    ["PUT /players/p", JSON_TYPE, '{"score":1,"metadata":{"\\udc00":1}}', 400, "surrogate"],
+    ["POST /gossip", JSON_TYPE, '{"mäki":{"score":1,"timestamp":1}}', 400],
+    ["POST /gossip", JSON_TYPE, '{"m\\ud800":{"score":1,"timestamp":1}}', 200, "leftOut"],
+  ] as const;
+  for (const [line, type, text, status, reason = "UTF-8"] of requests) {
+    const bytes = Buffer.from(text, "latin1");
+    for (const body of [bytes, new Blob([bytes]).stream()]) {
+      const init = { headers: { "content-type": type }, body, duplex: "half" as const };
+      const response = await send(node, line, init);
+      expect([response.status, response.text], text).toEqual([
+        status,
+        expect.stringContaining(reason),
+      ]);
+    }
+  }
+  expect((await send(node, "GET /state")).text).toBe("{}\n");
+});
+
+test("accepts a byte order mark, a surrogate pair and a character that spans two chunks", async () => {
+  const bytes = Buffer.from('\ufeff{"score":1,"metadata":"ä\\ud83d\\ude80"}');
+  const body = new Blob([...bytes].map((byte) => Uint8Array.of(byte))).stream();
+  const init = { body, duplex: "half" as const };
+  expect((await send(await openScores(), "PUT /players/p", init)).text).toContain('"ä🚀"');
+});

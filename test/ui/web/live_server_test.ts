@@ -130,7 +130,7 @@ describe("live server", () => {
     };
     const feed = new LiveFeed();
     const url = new URL("commands", await serve(feed, runOn(feed), "127.0.0.1", execute));
-    const post = async (body: string, type = "application/json"): Promise<[number, string]> => {
+    const post = async (body: BodyInit, type = "application/json"): Promise<[number, string]> => {
       const response = await fetch(url, {
         method: "POST",
         body,
@@ -141,6 +141,8 @@ describe("live server", () => {
     expect(await post('{"kind":"cut"}')).toEqual([204, ""]);
     expect(await post('"nonsense"')).toEqual([400, "invalid command"]);
     expect((await post("no JSON"))[0]).toBe(400);
+    const latin1 = Buffer.from('{"kind":"cut","node":"mäki"}', "latin1");
+    expect(await post(latin1)).toEqual([400, "The body must be UTF-8.\n"]);
     expect(await post('{"kind":"heal"}', "application/json; charset=utf-8")).toEqual([204, ""]);
     expect((await post('{"kind":"cut"}', "text/plain"))[0]).toBe(415);
     expect((await post(`"${"x".repeat(20_000)}"`))[0]).toBe(413);
