@@ -13,7 +13,7 @@ import type { Json, MeshMap } from "../../mesh/mod.ts";
 import { METRICS_CONTENT_TYPE } from "../../lib/platform/prometheus.ts";
 import type { Conflicts } from "./core/conflicts.ts";
 import { playerText, parseState, SLICE_LENGTH, stateOf, stateChunks } from "./core/json_state.ts";
-import { displayNameOf, type Player } from "./core/player.ts";
+import { displayNameOf, newIdOf, type Player } from "./core/player.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
 import { MEMBER_HEADER } from "./json_peer.ts";
 import type { ChangeFeed } from "./change_feed.ts";
@@ -102,7 +102,7 @@ export function scoresApi(dependencies: ApiDependencies, options: ApiOptions = {
 function addUpdateRoutes(app: Hono, api: Api): void {
   const { board, guard } = api;
   const update = (c: Context, body: BodyFields): Response | Promise<Response> => {
-    const { id, score } = parseSubmission(c, body);
+    const { id, score } = parseSubmission(c, body, (name) => idOf(api, name));
     board.write(admit(api, id), score);
     return respondWhenDurable(api, c, stateOf(board.get(id)!));
   };
@@ -143,10 +143,14 @@ function addGossipRoutes(app: Hono, api: Api): void {
         400,
         `body must have the form {"PLAYER":{"score":INTEGER,"timestamp":NANOSECONDS},…}, with at most ${formatThousands(SLICE_LENGTH)} characters per player`,
       );
-    const { players, leftOut } = state;
-    for (const [i, [id, entry]] of players.entries()) {
+    const { players, leftOut, spellingCounts } = state;
+    for (const [i, [name, entry]] of players.entries()) {
       if (i % PLAYERS_PER_YIELD === PLAYERS_PER_YIELD - 1) await setImmediate();
       guard.checkOpen();
+      // Merging two of the sender's players would lose a score. A new player keeps the sender's
+      // spelling, because a JSON peer would take another one for a second player.
+      const hasTwin = spellingCounts.get(name.normalize())! > 1;
+      const id = hasTwin ? name : (board.find(name)?.id ?? name);
       if (board.size < playersMax || board.get(id) !== undefined) board.merge(id, entry);
       else leftOut.push(id);
     }
@@ -163,9 +167,10 @@ function addPlayerRoutes(app: Hono, api: Api): void {
 
   app.put("/players/:id", async (c) => {
     guard.check(c);
-    const id = idInPath(c);
+    const name = idInPath(c);
     const update = parsePlayerUpdate(await readText(c, METADATA_BODY_BYTES_MAX));
     guard.checkOpen();
+    const id = idOf(api, name);
     const isSyncing = ["joining", "refused"].includes(api.state.status);
     if (update.score !== undefined && board.isAdditive && isSyncing)
       throw new HttpError(503, "initial sync is incomplete; retry later");
@@ -189,8 +194,8 @@ function addLeaderboardRoute(app: Hono, api: Api): void {
   app.get("/leaderboard", async (c) => {
     const limit = parseCount(parameter(c, "limit"), "limit", DEFAULT_PAGE_SIZE, PAGE_SIZE_MAX);
     const around = parameter(c, "around");
-    const search = parameter(c, "search")?.toLowerCase() ?? "";
-    const matches = (text = ""): boolean => text.toLowerCase().includes(search);
+    const search = fold(parameter(c, "search"));
+    const matches = (text?: string): boolean => fold(text).includes(search);
     // Center the page on the player. If the player is near the top or bottom of the ranking, shift
     // the page so that it is still full.
     const middle =
@@ -262,8 +267,18 @@ function admit({ board, playersMax }: Api, id: string): string {
   return id;
 }
 
-function requirePlayer({ board }: Api, id: string): Player {
-  const player = board.get(id);
+/** Returns the id under which a score for `name` is stored. */
+function idOf({ board }: Api, name: string): string {
+  return board.find(name)?.id ?? newIdOf(name);
+}
+
+/** Removes the differences that a search ignores. */
+function fold(text = ""): string {
+  return text.toLowerCase().normalize();
+}
+
+function requirePlayer({ board }: Api, name: string): Player {
+  const player = board.find(name);
   if (player !== undefined) return player;
   throw new HttpError(404, "player not found");
 }

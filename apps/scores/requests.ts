@@ -8,7 +8,7 @@ import { ByteWriter } from "../../lib/bytes.ts";
 import { formatThousands, quote } from "../../lib/format.ts";
 import { isObject, tryParseJson } from "../../lib/json.ts";
 import { type Json, valueSizeBytes } from "../../mesh/mod.ts";
-import { isPlayerId } from "./core/player.ts";
+import { isPlayerId, newIdOf } from "./core/player.ts";
 
 export type HttpErrorStatus = 400 | 401 | 403 | 404 | 405 | 409 | 413 | 415 | 429 | 503 | 507;
 
@@ -46,7 +46,7 @@ export function parseId(text: unknown, name: string): string {
   if (text !== undefined && typeof text !== "string")
     throw new HttpError(400, `${name} must be a string, got ${preview(text)}`);
   const id = text?.trim();
-  if (id !== undefined && isPlayerId(id)) return id;
+  if (id !== undefined && isPlayerId(newIdOf(id))) return id;
   throw new HttpError(400, `${name} must be 1 to 128 printable characters, got ${preview(text)}`);
 }
 

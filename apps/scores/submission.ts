@@ -49,9 +49,14 @@ export async function readBodyFields(c: Context): Promise<BodyFields> {
 /**
  * Returns the submitted player id and score. Each may be in the query or in the body.
  *
+ * @param idOf Returns the id that a spelling of a player's name refers to.
  * @throws HttpError if one is missing, invalid or has conflicting values.
  */
-export function parseSubmission(c: Context, body: BodyFields): { id: string; score: number } {
+export function parseSubmission(
+  c: Context,
+  body: BodyFields,
+  idOf: (name: string) => string,
+): { id: string; score: number } {
   const field = <Value>(name: string, parse: (value: unknown) => Value): Value => {
     const inBody = body.filter(([key]) => key === name).map(([, value]) => parse(value));
     const inQuery = parameter(c, name);
@@ -65,7 +70,7 @@ export function parseSubmission(c: Context, body: BodyFields): { id: string; sco
     );
   };
   return {
-    id: field("playerId", (value) => parseId(value, "playerId")),
+    id: field("playerId", (value) => idOf(parseId(value, "playerId"))),
     score: field("score", (value) =>
       parseScore(typeof value === "string" ? coerceInteger(value) : value),
     ),

@@ -90,7 +90,12 @@ export class Leaders {
   }
 
   #render(players: readonly Player[]): void {
-    const rows = players.map((each) => this.#rowOf(each));
+    const name = this.#myId;
+    // Like the node, prefer the exact spelling.
+    const me =
+      players.find(({ id }) => id === name) ??
+      players.find(({ id }) => id.normalize() === name.normalize());
+    const rows = players.map((each) => this.#rowOf(each, each === me));
     patchChildren(find("#players"), rows);
     find("table").hidden = players.length === 0;
     const placeholder = find("#empty");
@@ -107,8 +112,8 @@ export class Leaders {
     return [element("bdi", this.#ranks.id), " no longer has a score."];
   }
 
-  #rowOf({ rank, id, score, metadata }: Player): HTMLElement {
-    const row = element("tr", "", id === this.#myId ? "me" : id === this.#centerId ? "chosen" : "");
+  #rowOf({ rank, id, score, metadata }: Player, isMe: boolean): HTMLElement {
+    const row = element("tr", "", isMe ? "me" : id === this.#centerId ? "chosen" : "");
     row.dataset["key"] = id;
     const name = element("td");
     const displayName = displayNameOf(metadata) ?? id;
@@ -116,7 +121,8 @@ export class Leaders {
     choose.type = "button";
     choose.dir = "auto";
     choose.title = "Show the players around this one";
-    choose.addEventListener("click", () => this.#setView(id === this.#myId ? "me" : { id }));
+    // The row outlives this rendering, so `isMe` may be out of date by the time of a click.
+    choose.addEventListener("click", () => this.#setView(row.className === "me" ? "me" : { id }));
     name.append(choose);
     // Names need not be unique, and the form takes the id.
     if (displayName !== id) name.append(Object.assign(element("small", id), { dir: "auto" }));

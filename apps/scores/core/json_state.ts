@@ -61,6 +61,8 @@ export interface ParsedState {
   readonly players: (readonly [id: string, entry: TimedScore])[];
   /** Ids of players skipped because the id is invalid or the score or timestamp is out of range. */
   readonly leftOut: string[];
+  /** Number of players by the composed form of their id. */
+  readonly spellingCounts: Map<string, number>;
 }
 
 /**
@@ -68,7 +70,7 @@ export interface ParsedState {
  * Returns `undefined` if it is malformed.
  */
 export function* parseState(text: string): Generator<void, ParsedState | undefined> {
-  const state: ParsedState = { players: [], leftOut: [] };
+  const state: ParsedState = { players: [], leftOut: [], spellingCounts: new Map() };
   const object = text.trim();
   if (!object.startsWith("{") || !object.endsWith("}")) return undefined;
   const fields = object.slice(1, -1);
@@ -106,13 +108,16 @@ function sliceEnd(fields: string, start: number): number | undefined {
 }
 
 /** Adds one field of a state object to `state`. Returns false if it is malformed. */
-function addEntry({ players, leftOut }: ParsedState, id: string, value: unknown): boolean {
+function addEntry(state: ParsedState, id: string, value: unknown): boolean {
+  const { players, leftOut, spellingCounts } = state;
   if (!isObject(value)) return false;
   const { score, timestamp } = value;
   if (!isInteger(score) || !isInteger(timestamp) || timestamp < 0) return false;
-  if (isPlayerId(id) && Number.isSafeInteger(score) && timestamp <= TIMESTAMP_MAX)
+  if (isPlayerId(id) && Number.isSafeInteger(score) && timestamp <= TIMESTAMP_MAX) {
     players.push([id, { score: score as number, ...timeOf(String(timestamp)) }]);
-  else leftOut.push(id);
+    const composed = id.normalize();
+    spellingCounts.set(composed, (spellingCounts.get(composed) ?? 0) + 1);
+  } else leftOut.push(id);
   return true;
 }
 

@@ -70,7 +70,7 @@ export function timeOf(digits: string): Time {
   };
 }
 
-const ID_CHARACTERS_MAX = 128;
+export const ID_CHARACTERS_MAX = 128;
 
 /** Control characters, lone surrogates, line separators and bidirectional controls. */
 const UNSAFE = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\u202a-\u202e\u2066-\u2069]/u;
@@ -93,6 +93,15 @@ export function isPlayerId(id: string): boolean {
   if (PLAIN.test(id)) return true;
   const isPrintable = VISIBLE.test(id) && !UNSAFE.test(id) && !HIDDEN.test(id);
   return isPrintable && id === id.trim();
+}
+
+/**
+ * Returns the id of a new player: `name` in Unicode's composed form (NFC), so that all nodes agree
+ * on one spelling. A few valid names have a composed form that is invalid, and stay as they are.
+ */
+export function newIdOf(name: string): string {
+  const composed = name.normalize();
+  return composed === name || isPlayerId(composed) ? composed : name;
 }
 
 /**

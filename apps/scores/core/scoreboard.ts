@@ -35,6 +35,11 @@ export class Scoreboard {
    */
   readonly #tombstones = new Map<string, Time>();
   readonly #ids = new SortedKeys();
+  /**
+   * The ids that are not in composed form, by their composed form. They come from JSON peers and
+   * from releases before 0.3.0.
+   */
+  readonly #spellings = new Map<string, Set<string>>();
   readonly #protocols: MeshSet<"json">;
 
   /** @param protocols The replicated set of the other protocols that any node has used. */
@@ -61,6 +66,19 @@ export class Scoreboard {
 
   get(id: string): Player | undefined {
     return this.#players.get(id);
+  }
+
+  /**
+   * Returns the player with this name in any Unicode spelling, such as with a composed or a
+   * decomposed accent. An exact match comes first, so that each of several spellings is reachable.
+   */
+  find(name: string): Player | undefined {
+    const exact = this.#players.get(name);
+    if (exact !== undefined) return exact;
+    const composed = name.normalize();
+    // Sorting makes all nodes choose the same player.
+    const [id = composed] = [...(this.#spellings.get(composed) ?? [])].sort();
+    return this.#players.get(composed) ?? this.#players.get(id);
   }
 
   /** Returns the zero-based rank of an existing player. */
@@ -115,7 +133,7 @@ export class Scoreboard {
   /** Applies a score received through JSON gossip if it supersedes the local score or tombstone. */
   merge(id: string, timedScore: TimedScore): void {
     const known = this.#players.get(id);
-    const deleted = this.#tombstones.get(id);
+    const deleted = this.#tombstones.get(id) ?? this.#tombstones.get(id.normalize());
     const isNewer =
       known === undefined
         ? deleted === undefined || compareTimes(timedScore, deleted) > 0
@@ -155,8 +173,17 @@ export class Scoreboard {
       this.#players.set(id, player);
       this.#ranking.add(player);
     }
-    if (before === undefined && timedScore !== undefined) this.#ids.add(id);
-    if (before !== undefined && timedScore === undefined) this.#ids.delete(id);
+    if (before === undefined && timedScore !== undefined) this.#indexId(id, "add");
+    if (before !== undefined && timedScore === undefined) this.#indexId(id, "delete");
+  }
+
+  #indexId(id: string, change: "add" | "delete"): void {
+    this.#ids[change](id);
+    const composed = id.normalize();
+    if (composed === id) return;
+    const spellings = this.#spellings.getOrInsert(composed, new Set());
+    spellings[change](id);
+    if (spellings.size === 0) this.#spellings.delete(composed);
   }
 
   /**

@@ -6,12 +6,16 @@ import { mkdirSync, rmSync } from "node:fs";
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 
+import { SCORE_RULES } from "../../../apps/scores/core/shared_scores.ts";
 import type { ScoresServer } from "../../../apps/scores/server.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDirectory } from "../../support/hearsay.ts";
 import { type HttpResult, send, openCluster, openScores } from "../../support/scores_cluster.ts";
 
 const PLAYERS = '{"bob":{"score":7,"timestamp":6000000},"eve":{"score":7,"timestamp":5000001}}';
+
+const COMPOSED = "Jos\u00e9";
+const DECOMPOSED = "Jose\u0301";
 
 /** Fetches a leaderboard page and formats it as `rank id` pairs. */
 async function ranks(node: ScoresServer, query = ""): Promise<string> {
@@ -49,6 +53,57 @@ test("trims whitespace from player ids and accepts emoji with zero-width joiners
   for (const id of ["eve", "eve%20", "%C2%A0eve", "%F0%9F%91%A9%E2%80%8D%F0%9F%9A%80"])
     expect(await send(node, `POST /update?playerId=${id}&score=1`)).toMatchObject({ status: 200 });
   expect(await ranks(node)).toBe("1 eve, 2 👩‍🚀");
+});
+
+test.each(SCORE_RULES)("with --merge %s, all spellings of a name are one player", async (merge) => {
+  const node = await openScores({ merge });
+  const body = new URLSearchParams({ playerId: COMPOSED });
+  await send(node, `POST /update?playerId=${DECOMPOSED}&score=0`, { body });
+  await send(node, `POST /update?playerId=${COMPOSED}&score=1`);
+  await send(node, `PUT /players/${DECOMPOSED}`, { body: '{"score":5,"metadata":7}' });
+  for (const name of [COMPOSED, DECOMPOSED]) {
+    expect((await send(node, `GET /players/${name}`)).text).toMatch(/"score":5,.*"metadata":7/);
+    for (const query of ["around", "search"])
+      expect(await ranks(node, `?${query}=${name}`)).toBe(`1 ${COMPOSED}`);
+  }
+  await send(node, `DELETE /players/${DECOMPOSED}`);
+  expect(await ranks(node)).toBe("");
+  // The first name fits the limit only when it is composed, and the second only when it is not.
+  for (const name of ["e\u0301".repeat(128), "\u0958".repeat(128)])
+    await send(node, `POST /update?playerId=${name}&score=1`);
+  expect(await ranks(node)).toBe(`1 ${"\u00e9".repeat(128)}, 2 ${"\u0958".repeat(128)}`);
+});
+
+test("keeps stored players whose names differ only in spelling apart, and reaches each", async () => {
+  const dir = tempDirectory();
+  const old = await openScores({ dir });
+  for (const [i, id] of [COMPOSED, DECOMPOSED, "Zoe\u0308"].entries()) old.mesh.set(id, [-i, 1]);
+  await old.close();
+  const node = await openScores({ dir });
+  const all = `1 ${COMPOSED}, 2 ${DECOMPOSED}, 3 Zoe\u0308`;
+  expect(await ranks(node)).toBe(all);
+  const copy = await openScores();
+  await send(copy, "POST /gossip", { body: (await send(node, "GET /state")).text });
+  expect(await ranks(copy)).toBe(all);
+  await send(node, `POST /update?playerId=${DECOMPOSED}&score=5`);
+  await send(node, "POST /update?playerId=Zo\u00eb&score=9");
+  expect(await ranks(node)).toBe(`1 Zoe\u0308, 2 ${DECOMPOSED}, 3 ${COMPOSED}`);
+  expect(await ranks(node, `?search=${COMPOSED}`)).toBe(`2 ${DECOMPOSED}, 3 ${COMPOSED}`);
+  for (const name of [DECOMPOSED, "Zo\u00eb"]) await send(node, `DELETE /players/${name}`);
+  await send(node, "POST /update?playerId=Zoe\u0308&score=9");
+  expect(await ranks(node)).toBe(`1 Zo\u00eb, 2 ${COMPOSED}`);
+});
+
+test("POST /gossip updates a player of another spelling, and does not undo the deletion", async () => {
+  const node = await openScores();
+  const gossip = (id: string, score: number): Promise<HttpResult> =>
+    send(node, "POST /gossip", { body: JSON.stringify({ [id]: { score, timestamp: score } }) });
+  await gossip(COMPOSED, 1);
+  await gossip(DECOMPOSED, 2);
+  expect((await send(node, "GET /state")).text).toBe(`{"${COMPOSED}":{"score":2,"timestamp":2}}\n`);
+  await send(node, `DELETE /players/${COMPOSED}`);
+  await gossip(DECOMPOSED, 2);
+  expect(await ranks(node)).toBe("");
 });
 
 test("applies the 4 KiB metadata limit after decoding JSON escapes", async () => {
