@@ -669,14 +669,14 @@ export class Replicator {
       this.journal.setProvisional(!this.initialSync.isSynced);
       this.journal.appendReceived(records, durable);
     }
-    const recordLag = this.#options.lag.start(durable, this.#replica.durable.context.versions);
+    const { versions } = this.#replica.durable.context;
+    const recordLag = this.#options.lag.start(origin, durable, versions);
     const steps = this.#replica.mergeInSteps(delta);
     while (!steps.next().done) {
       this.#options.onMerged(origin);
       yield;
     }
-    // The age of the data in the initial sync says nothing about the speed of replication.
-    if (this.initialSync.hasJoined) recordLag();
+    recordLag();
     this.antiEntropy.onLocalDigest(this.#replica.digest);
     this.#options.onMerged(origin);
   }
