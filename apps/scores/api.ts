@@ -15,6 +15,7 @@ import type { Conflicts } from "./core/conflicts.ts";
 import { playerText, parseState, SLICE_LENGTH, stateOf, stateChunks } from "./core/json_state.ts";
 import { displayNameOf, newIdOf, type Player } from "./core/player.ts";
 import type { Scoreboard } from "./core/scoreboard.ts";
+import type { ScoreRule } from "./core/shared_scores.ts";
 import { MEMBER_HEADER } from "./json_peer.ts";
 import type { ChangeFeed } from "./change_feed.ts";
 import type { NodeState } from "./node_state.ts";
@@ -25,6 +26,7 @@ import {
   parameter,
   HttpError,
   parsePlayerUpdate,
+  preview,
   readText,
 } from "./requests.ts";
 import { type BodyFields, parseSubmission, readBodyFields } from "./submission.ts";
@@ -32,6 +34,7 @@ import type { WriteGuard } from "./write_guard.ts";
 
 export interface ApiDependencies {
   readonly board: Scoreboard;
+  readonly merge: ScoreRule;
   /** Arbitrary JSON attached to players, by player id. */
   readonly metadata: MeshMap<Json>;
   readonly conflicts: Conflicts;
@@ -100,9 +103,13 @@ export function scoresApi(dependencies: ApiDependencies, options: ApiOptions = {
 
 /** Adds `/update`, which submits a score. */
 function addUpdateRoutes(app: Hono, api: Api): void {
-  const { board, guard } = api;
+  const { board, merge, guard } = api;
   const update = (c: Context, body: BodyFields): Response | Promise<Response> => {
-    const { id, score } = parseSubmission(c, body, (name) => idOf(api, name));
+    const { id, score, rule = merge } = parseSubmission(c, body, (name) => idOf(api, name));
+    if (rule !== merge) {
+      const error = `cannot submit score: this node uses --merge ${merge}, got ${preview(rule)}`;
+      return c.json({ error, merge }, 409);
+    }
     board.write(admit(api, id), score);
     return respondWhenDurable(api, c, stateOf(board.get(id)!));
   };

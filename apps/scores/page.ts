@@ -5,20 +5,14 @@
  */
 import { readFileSync } from "node:fs";
 import type { ScoreRule } from "./core/shared_scores.ts";
+import { FORM_LABELS } from "./form_labels.ts";
 import { html } from "../../ui/web/html.ts";
 import { loadPageScript } from "../../ui/web/page_script.ts";
 import { renderDocument } from "../../ui/web/page.ts";
 
-/** Form labels for each merge rule. */
-const FORMS: Readonly<Record<ScoreRule, { readonly title: string; readonly score: string }>> = {
-  last: { title: "Set a score", score: "Score" },
-  max: { title: "Submit a score", score: "Score (highest is kept)" },
-  sum: { title: "Add points", score: "Points" },
-};
-
 /** Renders the leaderboard page for the node named `id`. */
 export async function scoresPage(id: string, rule: ScoreRule): Promise<string> {
-  const form = FORMS[rule];
+  const form = FORM_LABELS[rule];
   return renderDocument({
     kind: "scores",
     title: `Scores on ${id}`,
@@ -56,10 +50,13 @@ export async function scoresPage(id: string, rule: ScoreRule): Promise<string> {
         <p id="empty" hidden></p>
       </section>
       <aside>
-        <form id="form">
+        <form id="form" data-rule="${rule}">
           <h2>${form.title}</h2>
           <label>Player<input id="player" dir="auto" autocomplete="off" required /></label>
-          <label>${form.score}<input id="score" type="number" step="1" required /></label>
+          <label
+            ><span id="score-label">${form.score}</span
+            ><input id="score" type="number" step="1" required
+          /></label>
           <label id="token-label" hidden>
             Token<input id="token" type="password" autocomplete="off" />
           </label>

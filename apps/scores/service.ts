@@ -71,6 +71,7 @@ export class ScoresService {
     const seeds = peers.map((peer) => urlOf(peer, address)).filter((url) => url !== address);
     const dependencies = {
       board,
+      merge,
       metadata,
       conflicts: new Conflicts(mesh),
       feed,

@@ -22,6 +22,13 @@ const BODY_BYTES_MAX = 4096;
 /** The names and values in a request body. A form may repeat a name. */
 export type BodyFields = readonly (readonly [name: string, value: unknown])[];
 
+export interface Submission {
+  readonly id: string;
+  readonly score: number;
+  /** The merge rule that the client expects, if it has named one. */
+  readonly rule: unknown;
+}
+
 /**
  * Reads the fields of a JSON or form body. An empty body has none, whatever its content type.
  *
@@ -47,7 +54,7 @@ export async function readBodyFields(c: Context): Promise<BodyFields> {
 }
 
 /**
- * Returns the submitted player id and score. Each may be in the query or in the body.
+ * Returns the submitted fields. Each may be in the query or in the body.
  *
  * @param idOf Returns the id that a spelling of a player's name refers to.
  * @throws HttpError if one is missing, invalid or has conflicting values.
@@ -56,7 +63,7 @@ export function parseSubmission(
   c: Context,
   body: BodyFields,
   idOf: (name: string) => string,
-): { id: string; score: number } {
+): Submission {
   const field = <Value>(name: string, parse: (value: unknown) => Value): Value => {
     const inBody = body.filter(([key]) => key === name).map(([, value]) => parse(value));
     const inQuery = parameter(c, name);
@@ -74,6 +81,7 @@ export function parseSubmission(
     score: field("score", (value) =>
       parseScore(typeof value === "string" ? coerceInteger(value) : value),
     ),
+    rule: field("merge", (value) => value),
   };
 }
 

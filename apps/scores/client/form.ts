@@ -8,11 +8,12 @@
  */
 import { formatThousands } from "../../../lib/format.ts";
 import { element, find } from "../../../ui/web/client/dom.ts";
-import { save, scoreOf } from "./save.ts";
+import type { ScoreRule } from "../core/shared_scores.ts";
+import { FORM_LABELS } from "../form_labels.ts";
+import { request } from "./request.ts";
+import { describeNewRule, type Entry, nameErrorOf, save, SCORE_RANGE, scoreOf } from "./save.ts";
 
 const PLAYER_KEY = "player";
-
-const SCORE_MAX = formatThousands(Number.MAX_SAFE_INTEGER);
 
 export class ScoreForm {
   readonly #player = find("#player", HTMLInputElement);
@@ -23,6 +24,12 @@ export class ScoreForm {
   /** The item of the latest Save. */
   #latest: HTMLElement | undefined;
   #isEditedSinceSave = true;
+  /** The rule that the labels show. */
+  #rule = find("#form").dataset["rule"] as ScoreRule;
+  /** The rule under which the score in the field was entered, if the labels have changed since. */
+  #enteredRule: ScoreRule | undefined;
+  /** The subject of the line below the form, if that line can become out of date. */
+  #answered: "input" | { readonly id: string; readonly total: number } | undefined;
 
   /**
    * Attaches the form's event handlers.
@@ -33,7 +40,11 @@ export class ScoreForm {
     const form = find("#form");
     this.#player.value = localStorage.getItem(PLAYER_KEY) ?? "";
     this.#player.addEventListener("input", onChange);
-    form.addEventListener("input", () => (this.#isEditedSinceSave = true));
+    form.addEventListener("input", () => {
+      this.#isEditedSinceSave = true;
+      if (this.#isEmpty) this.#enteredRule = undefined;
+      if (this.#answered === "input") this.#answer("hint");
+    });
     // The rest of a double click or of a held key would otherwise be told that the field is empty,
     // or resend a score that has come back after a failure.
     form.addEventListener("click", (event) => {
@@ -52,64 +63,101 @@ export class ScoreForm {
     });
   }
 
+  /** Relabels the form if the node's merge rule has changed. */
+  follow(rule: ScoreRule): void {
+    if (rule === this.#rule) return;
+    // The user may not notice the new labels in the middle of an entry, so its first Save must fail.
+    if (this.#isEmpty) this.#answer("hint", describeNewRule(rule));
+    else this.#enteredRule ??= this.#rule;
+    this.#rule = rule;
+    const { title, score } = FORM_LABELS[rule];
+    for (const each of ["#form h2", 'a[href="#form"]']) find(each).textContent = title;
+    find("#score-label").textContent = score;
+  }
+
+  /** Takes the total out of the confirmation once it has changed. Rejects if the request fails. */
+  async refresh(): Promise<void> {
+    const saved = this.#answered;
+    if (typeof saved !== "object") return;
+    // The table may not include the player.
+    const response = await request(`players/${encodeURIComponent(saved.id)}`);
+    const { score } = (await response.json()) as { readonly score?: number };
+    if (saved === this.#answered && score !== saved.total) this.#answer("hint", "Saved.");
+  }
+
+  get #isEmpty(): boolean {
+    return this.#score.value === "" && !this.#score.validity.badInput;
+  }
+
   #submit(): void {
-    const score = scoreOf(this.#score.value);
-    if (score === undefined)
-      return showAnswer("failed", `Enter a whole number from -${SCORE_MAX} to ${SCORE_MAX}.`);
     const player = this.#player.value.trim();
+    const score = scoreOf(this.#score.value);
+    const nameError = nameErrorOf(player);
+    if (nameError !== undefined || score === undefined) {
+      this.#answer("failed", nameError ?? `Enter a whole number ${SCORE_RANGE}.`);
+      this.#answered = "input";
+      return;
+    }
+    const rule = this.#enteredRule ?? this.#rule;
+    this.#enteredRule = undefined;
     this.#score.value = "";
     this.#isEditedSinceSave = false;
     this.#latest = find("#unconfirmed").appendChild(element("li"));
-    void this.#send(player, score, this.#latest);
+    void this.#send({ player, score, rule }, this.#latest);
     localStorage.setItem(PLAYER_KEY, player);
   }
 
   /** Saves a score, and shows its progress in `item`. */
-  async #send(player: string, score: number, item: HTMLElement): Promise<void> {
+  async #send(entry: Entry, item: HTMLElement): Promise<void> {
+    const { player, score } = entry;
     const show = (className: string, ...rest: (Node | string)[]): void => {
       item.className = className;
       item.replaceChildren(`${formatThousands(score)} for `, element("bdi", player), ": ", ...rest);
     };
     show("hint", "saving…");
-    showAnswer("hint");
-    const turn = this.#pending.get(player) ?? Promise.resolve();
-    const saving = turn.then(() => save(player, score, this.#token.value));
-    this.#pending.set(player, saving);
+    this.#answer("hint");
+    const key = player.normalize();
+    const turn = this.#pending.get(key) ?? Promise.resolve();
+    const saving = turn.then(() => save(entry, this.#token.value));
+    this.#pending.set(key, saving);
     const outcome = await saving;
-    if (this.#pending.get(player) === saving) this.#pending.delete(player);
+    if (this.#pending.get(key) === saving) this.#pending.delete(key);
     if (outcome.kind === "saved") {
       item.remove();
       const { id, total } = outcome;
-      return showAnswer("hint", element("bdi", id), ` has ${formatThousands(total)}`);
+      this.#answer("hint", element("bdi", id), ` has ${formatThousands(total)}`);
+      this.#answered = outcome;
+      return;
     }
+    const isOtherRule = outcome.kind === "other-rule";
+    if (isOtherRule) this.follow(outcome.rule);
     if (outcome.kind === "unauthorized") find("#token-label").hidden = false;
     if (this.#canTakeBack(player, item)) {
       item.remove();
       this.#score.value = String(score);
+      this.#enteredRule = isOtherRule || entry.rule === this.#rule ? undefined : entry.rule;
       // Digits that the user is about to type must not be appended to it.
       if (document.activeElement === this.#score) this.#score.select();
-      return showAnswer("failed", outcome.error);
+      return this.#answer("failed", outcome.error);
     }
     const actions = element("div");
-    actions.append(
-      button("Retry", () => void this.#send(player, score, item)),
-      button("Dismiss", () => item.remove()),
-    );
+    if (!isOtherRule) actions.append(button("Retry", () => void this.#send(entry, item)));
+    actions.append(button("Dismiss", () => item.remove()));
     show("failed", outcome.error, actions);
   }
 
   /** Returns whether a failed score can return to its field, because the user has not moved on. */
   #canTakeBack(player: string, item: HTMLElement): boolean {
-    const isEmpty = this.#score.value === "" && !this.#score.validity.badInput;
     const isAlone = item === this.#latest && this.#pending.size === 0;
-    return isEmpty && isAlone && this.#player.value.trim() === player;
+    return this.#isEmpty && isAlone && this.#player.value.trim() === player;
   }
-}
 
-function showAnswer(className: "hint" | "failed", ...content: (Node | string)[]): void {
-  const answer = find("#answer");
-  answer.className = className;
-  answer.replaceChildren(...content);
+  #answer(className: "hint" | "failed", ...content: (Node | string)[]): void {
+    this.#answered = undefined;
+    const answer = find("#answer");
+    answer.className = className;
+    answer.replaceChildren(...content);
+  }
 }
 
 /** Creates a button that disappears when it is used. */

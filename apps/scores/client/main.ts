@@ -19,7 +19,8 @@ function start(): void {
   const onChange = (): void => wake?.();
   const leaders = new Leaders(onChange);
   const nodes = new Nodes();
-  new ScoreForm().listen(onChange);
+  const form = new ScoreForm();
+  form.listen(onChange);
   let events: EventSource | undefined;
   const listen = (): void => {
     // EventSource stops reconnecting after an HTTP error from a proxy, so recreate it once it is
@@ -38,7 +39,8 @@ function start(): void {
     listen();
     try {
       await leaders.refresh();
-      await nodes.refresh();
+      form.follow(await nodes.refresh());
+      await form.refresh();
     } catch {
       nodes.showDisconnected();
     }

@@ -6,13 +6,14 @@
 import { formatDuration, formatList, pluralize } from "../../../lib/format.ts";
 import { element, find } from "../../../ui/web/client/dom.ts";
 import { patchChildren } from "../../../ui/web/client/patch.ts";
+import type { ScoreRule } from "../core/shared_scores.ts";
 import { request } from "./request.ts";
 
 /** Response body of `GET /health`. */
 interface Health {
   readonly id: string;
   readonly status: string;
-  readonly merge: string;
+  readonly merge: ScoreRule;
   readonly players: number;
   readonly peers: readonly {
     readonly id: string;
@@ -44,10 +45,12 @@ export class Nodes {
     this.#fade("old");
   }
 
-  /** Fetches and renders the node's health. Rejects if the request fails. */
-  async refresh(): Promise<void> {
+  /** Fetches and renders the node's health, and returns its merge rule. Rejects if the request fails. */
+  async refresh(): Promise<ScoreRule> {
     const response = await request("health");
-    this.#render((await response.json()) as Health);
+    const health = (await response.json()) as Health;
+    this.#render(health);
+    return health.merge;
   }
 
   #render({ id, status: localStatus, merge, players, peers: all, seeds }: Health): void {

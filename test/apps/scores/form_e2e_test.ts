@@ -6,7 +6,7 @@ import type { ScoreRule } from "../../../apps/scores/core/shared_scores.ts";
 import { startChromium } from "../../../tools/chromium.ts";
 import { expectAccessible } from "../../support/accessibility.ts";
 import { eventually } from "../../support/eventually.ts";
-import { openScores } from "../../support/scores_cluster.ts";
+import { openScores, send } from "../../support/scores_cluster.ts";
 
 let browser: Browser;
 beforeAll(async () => void (browser = await startChromium()));
@@ -89,7 +89,7 @@ test("lists a Save that fails after the user has moved on, until it is retried",
   await (await next(held)).continue();
   await waitForText(page, "#answer", "Eve has 300");
   expect(await page.textContent("#unconfirmed")).toMatch(
-    /^1 for Eve: No response.*20 for Eve: rate limit/,
+    /^1 for Eve: No response.*20 for Eve: Not saved. Too many/,
   );
   await expectAccessible(page);
   await page.getByText("Dismiss").first().dblclick();
@@ -125,10 +125,64 @@ test("saves each spelling of a safe integer, and explains why it refuses other n
   }
 });
 
-test("refuses a name that is too long instead of cutting it", async () => {
-  const { page } = await openForm("last");
-  await page.unrouteAll();
-  await save(page, "x".repeat(129), "1");
-  await waitForText(page, "#answer", "must be 1 to 128 printable characters");
-  expect(await page.inputValue("#player")).toHaveLength(129);
+test("explains an invalid name in its own words, until the name is edited", async () => {
+  const { page, held } = await openForm("last");
+  for (const [name, error] of [
+    ["x".repeat(129), "Enter a name of at most 128 characters."],
+    ["al\u200bice", "Enter a name without invisible characters."],
+    ["..", "Enter a name that is more than one or two dots."],
+    [" ", "Enter a name."],
+  ] as const) {
+    await save(page, name, "1");
+    expect(await page.textContent("#answer")).toBe(error);
+    expect(await page.inputValue("#player")).toBe(name);
+  }
+  await page.fill("#player", "alice");
+  expect([await page.textContent("#answer"), held]).toEqual(["", []]);
+});
+
+test("explains the node's refusals, and drops a total once it has changed", async () => {
+  const node = await openScores({ merge: "sum", playersMax: 1 });
+  const page = await browser.newPage();
+  await page.goto(node.url);
+  await save(page, "Jose\u0301", "500");
+  await waitForText(page, "#answer", "Jos\u00e9 has 500");
+  await waitForText(page, "#players .me", "500");
+  await send(node, "POST /update?playerId=Jos\u00e9&score=400");
+  await waitForText(page, "#answer", "Saved.");
+  expect(await page.textContent("#answer")).not.toContain("500");
+  await save(page, "Jos\u00e9", String(Number.MAX_SAFE_INTEGER));
+  await waitForText(page, "#answer", "Not saved. The total must be from -9,007");
+  await save(page, "Bob", "1");
+  await waitForText(page, "#answer", "Not saved. The leaderboard has no room");
+});
+
+test("follows the rule of a restarted node, and saves no score that was entered under another", async () => {
+  let node = await openScores({ merge: "sum" });
+  const restart = async (merge: ScoreRule): Promise<void> => {
+    await node.close();
+    node = await openScores({ merge, port: Number(new URL(node.url).port) });
+  };
+  const page = await browser.newPage();
+  await page.goto(node.url);
+  const expectRefusal = async (effect: string): Promise<void> => {
+    await page.click("#form > button");
+    await waitForText(page, "#answer", `Not saved. The rule has changed: Save now ${effect}.`);
+    expect((await send(node, "GET /state")).text).toBe("{}\n");
+  };
+
+  await enter(page, "Eve", "10");
+  await restart("last");
+  await waitForText(page, "#form h2", "Set a score");
+  await expectRefusal("replaces the score");
+  await page.click("#form > button");
+  await waitForText(page, "#players", "Eve10");
+
+  // Without its health checks, the page learns of the rule only from the refusal.
+  await page.route(/health/, (route) => route.abort());
+  await restart("sum");
+  await enter(page, "Eve", "20");
+  await expectRefusal("adds points");
+  const labels = page.locator("#form h2, .controls a, #score-label");
+  expect(await labels.allTextContents()).toEqual(["Add points", "Add points", "Points"]);
 });

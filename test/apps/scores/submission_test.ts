@@ -35,6 +35,7 @@ test.each([
   [400, "must be a JSON object", "", JSON_TYPE, "[]"],
   [400, "percent-encoded", "", FORM_TYPE, "playerId=%FF&score=7"],
   [400, "valid multipart", "", "multipart/form-data", "x"],
+  [409, "uses --merge last", "", JSON_TYPE, '{"playerId":"p","score":7,"merge":"sum"}'],
   [413, "at most 4,096 bytes", "", JSON_TYPE, " ".repeat(4097)],
   [415, "JSON body requires", "", FORM_TYPE, '{"playerId":"p","score":7}'],
   [415, "Content-Type must be", "", "text/plain", '{"playerId":"p","score":7}'],
@@ -58,11 +59,14 @@ test.each([
   expect(await send(await openScores(), "POST /update", init)).toMatchObject({ status });
 });
 
+/** Returns a multipart body with one field, whose other headers and value are in `rest`. */
+function part(rest: string): string {
+  return `--b\r\nContent-Disposition: form-data; name="playerId"\r\n${rest}\r\n--b--\r\n`;
+}
+
 test("refuses text that is not UTF-8 on every route, and stores nothing", async () => {
   const node = await openScores();
   const multipart = "multipart/form-data; boundary=b";
-  const part = (rest: string): string =>
-    `--b\r\nContent-Disposition: form-data; name="playerId"\r\n${rest}\r\n--b--\r\n`;
   const base64 = part(`Content-Transfer-Encoding: base64\r\n\r\n${btoa("mäki")}`);
   const requests = [
     ["POST /update", `${JSON_TYPE}; charset=iso-8859-1`, '{"playerId":"mäki","score":1}', 400],
