@@ -86,6 +86,14 @@ describe("hearsay chat watch", requiresTerminal(), () => {
       await eventually(async () =>
         (await page.textContent("#timelines"))!.includes("while scrolled"),
       );
+
+      // The help promises that the watcher passes on the history after everyone has left.
+      for (const person of [alice, bob]) {
+        person.type("/heal");
+        person.type("/quit");
+        await person.terminal.ended;
+      }
+      await new ChatUser("--as", "carol", "--bind", one, "--peers", two).waitFor("question");
     } finally {
       await browser.close();
     }
