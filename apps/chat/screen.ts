@@ -12,6 +12,7 @@ import type { Glyphs } from "../../ui/terminal/glyphs.ts";
 import {
   clipLine,
   justify,
+  lineWidth,
   span,
   type TerminalLine,
   type TextStyle,
@@ -80,12 +81,13 @@ function titleLine(
   const local = participants.find(({ id }) => id === self);
   const others = participants.filter(({ id, status }) => id !== self && status !== "away");
   const unreachable = others.filter(({ status }) => status === "unreachable").length;
-  const names =
-    others.length <= NAMES_MAX
-      ? others.map(presenceText).join(glyphs.separator)
-      : `${others.length - unreachable} others${unreachable > 0 ? `, ${unreachable} unreachable` : ""}`;
   const left = [span(" hearsay chat", "bold"), span(`  ${plainText(local?.label ?? "")}`)];
-  return justify(left, [span(`${names} `)], columns);
+  const names = others.map(presenceText).join(glyphs.separator);
+  const named = justify(left, [span(`${names} `)], columns);
+  // Clipping the line would hide the states, which follow the names.
+  if (others.length <= NAMES_MAX && lineWidth(named) <= columns) return named;
+  const counts = `${pluralize(others.length - unreachable, "other")}${unreachable > 0 ? `, ${unreachable} unreachable` : ""}`;
+  return justify(left, [span(`${counts} `)], columns);
 }
 
 export function presenceText(presence: Presence): string {

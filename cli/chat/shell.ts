@@ -33,7 +33,12 @@ export const CHAT_COMMANDS: Readonly<Record<string, ShellCommand>> = {
   who: {
     usage: "/who",
     description: "list the participants and how many messages each one has yet to receive",
-    execute: (_, { node }) => node.view().participants.map(presenceText),
+    // Those who have left come last, because a small window cuts off the end of the list.
+    execute: (_, { node }) =>
+      node
+        .view()
+        .participants.toSorted((a, b) => Number(a.status === "away") - Number(b.status === "away"))
+        .map(presenceText),
   },
   gaps: {
     usage: "/gaps",

@@ -100,6 +100,14 @@ it("lists a lagging peer in the status line only while it is reachable", () => {
   expect(status(false)).toContain("bob (unreachable, missing 1)");
 });
 
+it("counts the others in the title if a long name would hide its state", () => {
+  const events: ChatEvent[] = [
+    { ...ANN, kind: "joined", seq: 1, name: "ann" },
+    { ...BOB, kind: "joined", seq: 1, name: "bob".repeat(16), seen: {} },
+  ];
+  expect(screen(events, 0, { isAlive: false })[0]).toMatch(/ 0 others, 1 unreachable$/);
+});
+
 it("truncates long command output and shows how many lines are hidden", () => {
   const notes = ["one", "two", "three", "four", "five", "six"];
   const lines = screen([], 0, { notes });

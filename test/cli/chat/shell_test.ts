@@ -114,3 +114,12 @@ it("/who does not report a participant as missing its own messages", () =>
     await chat.sleep(DETECTION_MS);
     expect(await alice.execute("/who")).toEqual(["alice", "bob (unreachable)"]);
   }));
+
+it("/who lists those who have left after those who are present", () =>
+  simulateChat(async (chat) => {
+    const alice = await chat.join("alice");
+    const bob = new ChatShell(await chat.join("bob", ["alice"]));
+    await alice.execute({ kind: "leave" });
+    await chat.sleep(SETTLE_MS);
+    expect(await bob.execute("/who")).toEqual(["bob", "alice (away)"]);
+  }));
