@@ -66,9 +66,10 @@ export async function serveChat(
 
 function snapshotOf(view: ChatView): ChatSnapshot {
   const { rows, participants } = view;
-  const all = [...participants].sort((a, b) =>
-    a.label.localeCompare(b.label, "en", { numeric: true }),
-  );
+  // Without a data directory, every start creates an identity, so those who left soon outnumber the rest.
+  const present = participants
+    .filter(({ status }) => status !== "away")
+    .sort((a, b) => a.label.localeCompare(b.label, "en", { numeric: true }));
   const chatRows = rows.slice(-ROWS_MAX).map((row): ChatRow => {
     if (row.kind === "gap") {
       const key = `gap ${row.gap.author} ${row.gap.from}`;
@@ -82,11 +83,15 @@ function snapshotOf(view: ChatView): ChatSnapshot {
       author,
       text: contentOf(event),
       isStable: isRowStable,
-      deliveries: all.map((participant) => deliveryOf(event, participant)),
+      deliveries: present.map((participant) => deliveryOf(event, participant)),
     };
   });
   return {
-    participants: all.map((each) => ({ label: each.label, state: stateText(each) })),
+    participants: present.map((each) => ({
+      id: each.id,
+      label: each.label,
+      state: stateText(each),
+    })),
     rows: chatRows,
     omittedCount: rows.length - chatRows.length,
     summary: summaryOf(view),
@@ -103,6 +108,8 @@ function deliveryOf({ author, seq }: ChatEvent, { missing, unreported }: Presenc
 function summaryOf(view: ChatView): string {
   if (view.participants.length === 0)
     return view.uncertainty === undefined ? "no participants yet" : completenessText(view);
+  if (view.participants.every(({ status }) => status === "away"))
+    return `everyone has left; ${completenessText(view)}`;
   const behind = view.participants
     .filter(({ status, missing = [] }) => status === "online" && missing.length > 0)
     .map(({ label }) => label);
@@ -137,7 +144,7 @@ async function page(): Promise<string> {
           <tbody></tbody>
         </table>
       </div>
-      <ul class="legend">
+      <ul class="legend" hidden>
         <li class="received">received</li>
         <li class="missing">missing</li>
         <li class="unknown">not reported yet</li>

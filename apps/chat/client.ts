@@ -55,8 +55,7 @@ class Timelines {
   #showParticipants(participants: ChatSnapshot["participants"], layout: Layout): void {
     const describe = (tag: "th" | "li", className: string): HTMLElement[] =>
       participants.map(({ label, state }) => {
-        const isTroubled = state !== "online" && state !== "away";
-        const content = element("span", "", isTroubled ? "failed" : "");
+        const content = element("span", "", state === "online" ? "" : "failed");
         content.append(element("bdi", label), element("small", state));
         // A narrow column has no room for a long name.
         content.title = label;
@@ -73,7 +72,7 @@ class Timelines {
       ...(isCount ? [element("th", "Has it", "count")] : describe("th", "delivery")),
     );
     this.#table.tHead!.replaceChildren(top);
-    find("main").classList.toggle("counted", isCount);
+    find(".legend").hidden = isCount || participants.length === 0;
     find("#roster").hidden = !isCount || participants.length === 0;
     find("#roster summary").textContent = pluralize(participants.length, "participant");
     find("#roster ul").replaceChildren(...(isCount ? describe("li", "") : []));
@@ -105,19 +104,38 @@ function updateRow(target: HTMLTableRowElement, row: ChatRow, layout: Layout): v
   }
 }
 
-/** Follows the latest message, and pauses the table while the reader has scrolled up. */
+/** Returns the rows of `shown` with the participants and deliveries of `current`. */
+function withRowsOf(shown: ChatSnapshot, current: ChatSnapshot): ChatSnapshot {
+  const currentRows = new Map(current.rows.map((row) => [row.key, row]));
+  const columns = current.participants.map(({ id }) =>
+    shown.participants.findIndex((each) => each.id === id),
+  );
+  const rows = shown.rows.map((row): ChatRow => {
+    if (row.time === "") return row;
+    // The server reports only on the latest rows. For older ones, only a receipt remains certain.
+    const deliveries = columns.map((i) =>
+      row.deliveries[i] === "received" ? "received" : "unknown",
+    );
+    return currentRows.get(row.key) ?? { ...row, deliveries };
+  });
+  return { ...current, rows, omittedCount: shown.omittedCount };
+}
+
+/** Follows the latest message. While the reader has scrolled up, no row is added or removed. */
 function followChat(): void {
   const transcript = find("#transcript");
   const latest = find("#latest");
   const summary = find("#summary");
   const timelines = new Timelines();
   let snapshot: ChatSnapshot | undefined;
+  let shown: ChatSnapshot | undefined;
   let isFollowing = true;
   const follow = (): void => {
     latest.hidden = isFollowing;
-    if (!isFollowing || snapshot === undefined) return;
-    timelines.show(snapshot, transcript.clientWidth);
-    transcript.scrollTop = transcript.scrollHeight;
+    if (snapshot === undefined) return;
+    shown = isFollowing || shown === undefined ? snapshot : withRowsOf(shown, snapshot);
+    timelines.show(shown, transcript.clientWidth);
+    if (isFollowing) transcript.scrollTop = transcript.scrollHeight;
   };
   transcript.addEventListener("scroll", () => {
     const { scrollHeight, scrollTop, clientHeight } = transcript;

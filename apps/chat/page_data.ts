@@ -6,7 +6,12 @@
 
 /** Chat state sent to the page. */
 export interface ChatSnapshot {
-  readonly participants: readonly { readonly label: string; readonly state: string }[];
+  /** The participants who have not left, including unreachable ones. */
+  readonly participants: readonly {
+    readonly id: string;
+    readonly label: string;
+    readonly state: string;
+  }[];
   readonly rows: readonly ChatRow[];
   /** Number of earlier rows that `rows` leaves out. */
   readonly omittedCount: number;

@@ -88,11 +88,56 @@ test("the chat observer fits 20 participants, keeps unchanged rows and names who
     await expectFitsWithWideFont(page);
   };
   await expectReadable();
+  const label = "Maximiliane von Hohenberg#0123456789ab";
+  const participants = view.participants.map((each): Presence =>
+    each.id === "6" ? { ...each, label, status: "unreachable" } : each,
+  );
+  view = { ...view, participants };
+  const state = (await page.getByText("unreachable, missing 1").boundingBox())!;
+  const head = (await page.locator("thead").boundingBox())!;
+  expect(state.y).toBeGreaterThanOrEqual(head.y);
   await page.setViewportSize(PHONE);
   await waitForText(page, "#timelines", "message 119/20");
   await expectReadable();
   view = { ...view, participants: [], rows: [] };
   await waitForText(page, "#summary", "no participants yet");
+  expect(errors).toEqual([]);
+});
+
+test("the chat observer keeps presence and deliveries current while the reader has scrolled up", async () => {
+  let view = crowdedChat(200);
+  const server = await serveChat({ view: () => view }, LISTEN);
+  onTestFinished(() => server.close());
+  const { page, errors } = await openWatched(browser);
+  await page.goto(server.url);
+  await waitForText(page, "#timelines", "message 200");
+  await page.evaluate("transcript.scrollTop = 1000");
+  await page.locator("#latest").waitFor();
+  const cell = page.getByText("message 40", { exact: true });
+  const { y } = (await cell.boundingBox())!;
+  const deliveries = (text: string): Promise<(string | null)[]> =>
+    page
+      .locator("tr", { has: page.getByText(text, { exact: true }) })
+      .locator(".delivery")
+      .evaluateAll((cells) => cells.map((each) => each.getAttribute("aria-label")));
+
+  // All but user7 and user8 leave, a newcomer joins, and the first row drops out of the server's 200.
+  const { participants, ...rest } = crowdedChat(201);
+  const missing = [{ author: "a", from: 2, to: 2 }];
+  view = {
+    ...rest,
+    participants: [
+      ...participants.map((each): Presence =>
+        ["6", "7"].includes(each.id) ? each : { ...each, status: "away" },
+      ),
+      { id: "new", label: "ann", status: "online", missing, unreported: missing },
+    ],
+  };
+  await waitForText(page, "thead", "Messageannmissing 1user7missing 1user8online");
+  expect(await deliveries("message 1")).toEqual(["unknown", "unknown", "received"]);
+  expect(await deliveries("message 2")).toEqual(["missing", "received", "received"]);
+  expect(await page.textContent("tbody")).not.toContain("message 201");
+  expect((await cell.boundingBox())!.y).toBeCloseTo(y, -1);
   expect(errors).toEqual([]);
 });
 
@@ -125,12 +170,19 @@ test("the chat observer shows a message as received only once the participant re
 
   for (const event of sent) bob.receive(event);
   observer.receiveProbePayload("bob", bob.probePayload);
-  bob.execute({ kind: "leave" });
-  say("after leaving");
-  expect(await deliveryToBob("after leaving")).toBe("unknown");
+  say("unreported");
+  expect(await deliveryToBob("unreported")).toBe("unknown");
   expect(await deliveryToBob("after the report")).toBe("received");
 
   await page.setViewportSize(PHONE);
-  await waitForText(page, "#timelines", "after the report≥1/2");
+  observer.receiveProbePayload("ann", ann.probePayload);
+  await waitForText(page, "#timelines", "unreported≥1/2");
+  bob.execute({ kind: "leave" });
+  say("after leaving");
+  await waitForText(page, "#timelines", "after leaving1/1");
+  expect(await page.textContent("#roster")).not.toContain("bob");
+  ann.execute({ kind: "leave" });
+  observer.receive(sent.at(-1)!);
+  await waitForText(page, "#summary", "everyone has left");
   expect(errors).toEqual([]);
 });
