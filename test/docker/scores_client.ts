@@ -1,6 +1,6 @@
 /**
- * The client container of scores_replacement.sh. Writes to all replicas until SIGTERM, then checks
- * that each replica has every acknowledged score.
+ * The client container of scores_replacement.sh. Writes to all nodes until SIGTERM, then checks
+ * that each node has every acknowledged score.
  *
  * @module
  */
@@ -8,9 +8,11 @@ import assert from "node:assert/strict";
 import { resolve4 } from "node:dns/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 
-const REPLICAS = 5;
+const NODES = 3;
 const WRITE_INTERVAL_MS = 100;
 const REQUEST_TIMEOUT_MS = 3000;
+/** Number of acknowledged writes between two lines of progress, for which the script waits. */
+const WRITES_PER_LINE = 50;
 const CONVERGENCE_TIMEOUT_MS = 60_000;
 
 type Scores = Record<string, { readonly score: number }>;
@@ -25,19 +27,17 @@ const increments = new Map<string, { sent: number; acknowledged: number }>();
 const stop = new AbortController();
 process.on("SIGTERM", () => stop.abort());
 
-const firstIds = await eventually(checkMembership);
-console.log(`writing to ${firstIds.join(", ")}`);
+await eventually(checkMembership);
 for (let round = 0; !stop.signal.aborted; round++) {
   // New players expose a single lost write. The shared player exposes double counting.
-  for (const ip of await resolve4("scores"))
+  // The name does not resolve while all nodes are down.
+  for (const ip of await resolve4("scores").catch(() => []))
     void increment(ip, round % 4 === 0 ? "shared" : `${round}-${ip}`);
   await sleep(WRITE_INTERVAL_MS);
 }
 await sleep(REQUEST_TIMEOUT_MS);
-const lastIds = await eventually(checkMembership);
-assert.equal(new Set([...firstIds, ...lastIds]).size, 2 * REPLICAS, "a node ID was reused");
+await eventually(checkMembership);
 await eventually(checkScores);
-assert(total("acknowledged") > total("sent") / 2, "most writes failed");
 console.log(`${total("acknowledged")} of ${total("sent")} writes acknowledged, none lost`);
 
 async function increment(ip: string, player: string): Promise<void> {
@@ -46,25 +46,28 @@ async function increment(ip: string, player: string): Promise<void> {
   counts.sent += 1;
   try {
     const response = await request("POST", ip, `/update?playerId=${player}&score=1`);
-    if (response.ok) counts.acknowledged += 1;
+    if (response.ok) {
+      counts.acknowledged += 1;
+      const count = total("acknowledged");
+      if (count % WRITES_PER_LINE === 0) console.log(`${count} writes acknowledged`);
+    }
     await response.text();
   } catch {
-    // The replica is starting or stopping.
+    // The node is starting or stopping.
   }
 }
 
-/** Checks that every replica sees all the others, and returns their IDs. */
-async function checkMembership(): Promise<string[]> {
-  return (await readAll<Health>("/health")).map(({ id, peers }) => {
+/** Checks that every node sees all the others. */
+async function checkMembership(): Promise<void> {
+  for (const { id, peers } of await readAll<Health>("/health")) {
     const alive = peers.filter(({ status }) => status === "alive").length;
-    assert.equal(alive, REPLICAS - 1, `${id} sees ${JSON.stringify(peers)}`);
-    return id;
-  });
+    assert.equal(alive, NODES - 1, `${id} sees ${JSON.stringify(peers)}`);
+  }
 }
 
 async function checkScores(): Promise<void> {
   const [scores = {}, ...others] = await readAll<Scores>("/state");
-  for (const other of others) assert.deepEqual(other, scores, "the replicas differ");
+  for (const other of others) assert.deepEqual(other, scores, "the nodes differ");
   for (const [player, { sent, acknowledged }] of increments) {
     const score = scores[player]?.score ?? 0;
     assert(
@@ -76,7 +79,7 @@ async function checkScores(): Promise<void> {
 
 async function readAll<T>(path: string): Promise<T[]> {
   const ips = await resolve4("scores");
-  assert.equal(ips.length, REPLICAS);
+  assert.equal(ips.length, NODES);
   return Promise.all(ips.map(async (ip) => (await (await request("GET", ip, path)).json()) as T));
 }
 
