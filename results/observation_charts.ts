@@ -102,8 +102,10 @@ function cumulativeChart(
   steps: readonly PercentStep[],
   previous?: readonly PercentStep[],
 ): Html {
-  const { right, top, bottom } = PLOT;
-  const left = 12 + CHARACTER_WIDTH * "100%".length;
+  const { top, bottom } = PLOT;
+  const labelWidth = CHARACTER_WIDTH * Math.max(...axis.ticks.map(([, text]) => text.length));
+  const left = Math.max(12 + CHARACTER_WIDTH * "100%".length, labelWidth / 2);
+  const right = rightEdge(labelWidth);
   const xOf = (value: number): number => tenths(left + axisFraction(axis, value) * (right - left));
   const yOf = (percent: number): number => tenths(bottom - (percent / 100) * (bottom - top));
   const rows = [0, 25, 50, 75, 100].map(
@@ -116,7 +118,10 @@ function cumulativeChart(
           >${percent}%</text
         >`,
   );
-  const columns = axis.ticks.map(
+  // Long labels would run into each other, so only every few ticks get one.
+  const every = Math.ceil((labelWidth * (axis.ticks.length - 1)) / (right - left));
+  const labeled = axis.ticks.filter((_, i) => i % every === 0);
+  const columns = labeled.map(
     ([value, text]) =>
       html`<text x="${xOf(value)}" y="${HEIGHT - 5}" text-anchor="middle">${text}</text>`,
   );
@@ -141,7 +146,7 @@ function hasLine({ stretches }: CurveSketch, name: string): boolean {
 }
 
 function chart(sketch: CurveSketch, name: string, previous?: CurveSketch): Html {
-  const { right, top, bottom } = PLOT;
+  const { top, bottom } = PLOT;
   const { stretches } = sketch;
   const last = sketch.last!;
   const values = sketch.keptValues(name);
@@ -153,6 +158,7 @@ function chart(sketch: CurveSketch, name: string, previous?: CurveSketch): Html 
     CHARACTER_WIDTH * Math.max(ROUND_LABEL.length, ...axis.ticks.map(([, text]) => text.length));
   const { firstRound } = stretches[0]!;
   const lastRound = Math.max(last.round, previous?.last?.round ?? 0);
+  const right = rightEdge(CHARACTER_WIDTH * formatThousands(lastRound).length);
   const rounds = Math.max(1, lastRound - firstRound);
   const xOf = (round: number): number =>
     tenths(left + ((round - firstRound) / rounds) * (right - left));
@@ -224,6 +230,11 @@ function chart(sketch: CurveSketch, name: string, previous?: CurveSketch): Html 
       ${dots.map(([x, y]) => html`<circle cx="${xOf(x)}" cy="${yOf(y)}" r="2.5" />`)}
     </svg>
   </figure>`;
+}
+
+/** Returns the right edge of a plot, leaving room for a label that is centered on it. */
+function rightEdge(labelWidth: number): number {
+  return Math.min(PLOT.right, WIDTH - labelWidth / 2);
 }
 
 function tenths(length: number): number {

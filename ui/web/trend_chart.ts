@@ -3,9 +3,8 @@
  *
  * @module
  */
-import { formatThousands } from "../../lib/format.ts";
+import { valueAxis } from "./axis.ts";
 import { type Html, html } from "./html.ts";
-import { niceStep } from "./nice_step.ts";
 
 const SPAN_MS = 120_000;
 
@@ -33,12 +32,14 @@ export class TrendChart {
 
   render(): Html {
     const { left, right } = PLOT;
-    const step = niceStep(Math.max(2, ...this.#points.map(({ value = 0 }) => value)) / 2);
-    const rows = [0, 1, 2].map(
-      (i) =>
-        html`<path class="grid" d="M${left} ${yOf(i / 2)}H${right}" />
-          <text x="${left - 6}" y="${yOf(i / 2)}" dy="4" text-anchor="end"
-            >${formatThousands(i * step)}</text
+    // With at most two steps, every label has one significant digit and fits in the margin.
+    const axis = valueAxis("", [2, ...this.#points.map(({ value = 0 }) => value)], false, 2);
+    const valueMax = axis.domain[1];
+    const rows = axis.ticks.map(
+      ([value, text]) =>
+        html`<path class="grid" d="M${left} ${yOf(value / valueMax)}H${right}" />
+          <text x="${left - 6}" y="${yOf(value / valueMax)}" dy="4" text-anchor="end"
+            >${text}</text
           >`,
     );
     const latest = this.#points.at(-1)?.value;
@@ -52,7 +53,7 @@ export class TrendChart {
         aria-label="${this.#title}: ${summary}"
       >
         ${rows}
-        <path class="trend" d="${this.#path(2 * step)}" />
+        <path class="trend" d="${this.#path(valueMax)}" />
         <text x="${left}" y="${HEIGHT - 5}">${SPAN_MS / 60_000} min ago</text>
         <text x="${right}" y="${HEIGHT - 5}" text-anchor="end">now</text>
       </svg>
