@@ -58,7 +58,8 @@ export class MeshDashboard {
   }
 }
 
-function renderAgreement({ agreement, nodes, sides }: MeshView, problem: string | undefined): Html {
+function renderAgreement(view: MeshView, problem: string | undefined): Html {
+  const { agreement, nodes, stoppedIds, sides } = view;
   if (problem !== undefined && !nodes.some(({ reading }) => reading))
     return verdict(alertIf(true, "Cannot connect"), problem);
   if (nodes.length === 0) return verdict("Waiting for a node…", "");
@@ -79,6 +80,7 @@ function renderAgreement({ agreement, nodes, sides }: MeshView, problem: string 
     agreement === "identical" && "All have the same data.",
     agreement === "replicating" && `Their data differs, but none has been behind for ${limit}.`,
     agreement === "diverged" && `Missing changes for ${limit}: ${idsOf("behind")}.`,
+    stoppedIds.length > 0 && `Recently stopped: ${formatList(stoppedIds)}.`,
   ]
     .filter(Boolean)
     .join(" ");

@@ -23,6 +23,8 @@ export interface MeshView {
   readonly agreement: "identical" | "replicating" | "diverged" | "unknown";
   /** All members that have not left. */
   readonly nodes: readonly NodeView[];
+  /** The IDs of the members that have left and have not been reaped yet, latest first. */
+  readonly stoppedIds: readonly string[];
   /**
    * The IDs of the reporting nodes, grouped by whether they can reach each other, directly or
    * through others. More than one group means a partition. The largest group comes first.
@@ -34,6 +36,13 @@ export class MeshMonitor {
   readonly #monitors = new Map<string, NodeMonitor>();
   /** For each node, the members that it last listed as live. */
   readonly #livePeers = new Map<string, ReadonlySet<string>>();
+  readonly #isTemporary: (id: string) => boolean;
+  #stoppedIds: readonly string[] = [];
+
+  /** @param isTemporary Recognizes the nodes that only visit the mesh, so that their end is no news. */
+  constructor(isTemporary: (id: string) => boolean = () => false) {
+    this.#isTemporary = isTemporary;
+  }
 
   setMemberList(id: string, members: readonly Member[]): void {
     const live = members.filter(({ status }) => status === "alive" || status === "suspect");
@@ -58,7 +67,14 @@ export class MeshMonitor {
       return { member, reading, replica: replicaStateOf(reading) };
     });
     const sides = this.#sidesOf(nodes.flatMap(({ reading }) => reading?.id ?? []));
-    return { nodes, sides, agreement: agreementOf(nodes) };
+    const stopped = new Set(
+      members.flatMap(({ id }) => (ids.has(id) || this.#isTemporary(id) ? [] : id)),
+    );
+    this.#stoppedIds = [
+      ...stopped.difference(new Set(this.#stoppedIds)),
+      ...this.#stoppedIds.filter((id) => stopped.has(id)),
+    ];
+    return { nodes, stoppedIds: this.#stoppedIds, sides, agreement: agreementOf(nodes) };
   }
 
   /** Finds the connected components. Two nodes are connected if either lists the other as live. */

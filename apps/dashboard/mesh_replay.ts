@@ -18,11 +18,23 @@ const PARTITIONS_MAX = 100;
 /** The end of a partition that has not healed. JSON cannot represent infinity. */
 const ONGOING_S = Number.MAX_SAFE_INTEGER;
 
+/**
+ * What members report about each other. The replay ignores it, because the sides of a partition
+ * declare each other failed, and the news that a node has left can arrive after its restart.
+ */
+const MEMBERSHIP_KINDS = new Set<ObservedEvent["kind"]>(["joined", "left", "failed", "returned"]);
+
 export class MeshReplay {
   readonly #live: LiveRun;
   /** Local time minus mesh time, estimated from the event that arrived with the least delay. */
   #offsetMs = Infinity;
-  #reportingIds: ReadonlySet<string> = new Set();
+  /** The latest event that has set the state of each node in the replay. */
+  readonly #states = new Map<string, "started" | "returned" | "failed">();
+  /**
+   * The number of `started` events of each node. It replaces the node's generation, which wraps
+   * around, because the totals count a removed node's messages again only after an increase.
+   */
+  readonly #startCounts = new Map<string, number>();
   #partitions: readonly FaultMetadata[] = [];
   readonly #startedAtMs = monotonicNowMs();
 
@@ -32,17 +44,21 @@ export class MeshReplay {
       title,
       names: [],
       startedAtMs: this.#startedAtMs,
-      metadata: () => ({ endS: 0, services: [], faults: this.#partitions }),
+      metadata: () => ({ endS: 0, initialNodeCount: 0, services: [], faults: this.#partitions }),
     });
   }
 
   onEvent(event: ObservedEvent): void {
-    // The sides of a partition declare each other failed, which would show every node as down.
-    if (event.kind === "failed" || event.kind === "returned") return;
+    if (MEMBERSHIP_KINDS.has(event.kind)) return;
+    if (event.kind === "started") {
+      this.#states.set(event.node, "started");
+      this.#startCounts.set(event.node, (this.#startCounts.get(event.node) ?? 0) + 1);
+    }
     const nowMs = monotonicNowMs();
     const { atMs } = event;
     this.#offsetMs = Math.min(this.#offsetMs, nowMs - atMs);
-    const source = { robot: event.node, atMs: atMs + this.#offsetMs };
+    const generation = this.#startCounts.get(event.node) ?? 0;
+    const source = { robot: event.node, generation, atMs: atMs + this.#offsetMs };
     // A node pushes a change to several peers under one ID, but the replay needs one for each.
     const messageIds = event.messageIds.map((id, i) => {
       const peer = event.peers[(event.passages[i]?.peer ?? 0) - 1];
@@ -64,18 +80,28 @@ export class MeshReplay {
     }
   }
 
-  /** Shows a node as down when it stops reporting, and as up when it resumes. Records partitions. */
+  /**
+   * Shows a member as up while it reports and as down while it does not, and removes it once it has
+   * left or been reaped. Records partitions.
+   */
   onView({ nodes, sides }: MeshView): void {
     this.#recordSides(sides);
-    const reportingIds = new Set(
-      nodes.flatMap(({ member, reading }) => (reading ? member.id : [])),
-    );
-    for (const id of new Set([...reportingIds, ...this.#reportingIds])) {
-      if (reportingIds.has(id) === this.#reportingIds.has(id)) continue;
-      const kind = reportingIds.has(id) ? "returned" : "failed";
-      this.#live.onEvent({ kind, robot: id, atMs: monotonicNowMs() });
+    const atMs = monotonicNowMs();
+    const ids = new Set(nodes.map(({ member }) => member.id));
+    for (const id of this.#states.keys()) {
+      if (ids.has(id)) continue;
+      this.#states.delete(id);
+      this.#live.onEvent({ kind: "removed", robot: id, atMs });
     }
-    this.#reportingIds = reportingIds;
+    for (const { member, reading } of nodes) {
+      const kind = reading ? "returned" : "failed";
+      if (this.#states.get(member.id) === kind) continue;
+      // The recording ignores the failure of a removed node, so add the node first.
+      if (!reading && !this.#states.has(member.id))
+        this.#live.onEvent({ kind: "returned", robot: member.id, atMs });
+      this.#states.set(member.id, kind);
+      this.#live.onEvent({ kind, robot: member.id, atMs });
+    }
   }
 
   close(): void {

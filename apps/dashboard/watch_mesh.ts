@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { MeshObserver, type MeshObserverOptions } from "../../mesh/mod.ts";
+import { MeshObserver, type MeshObserverOptions, type SeedError } from "../../mesh/mod.ts";
 import { monotonicNowMs } from "../../lib/platform/clock.ts";
 import type { ListenOptions, PageServer } from "../../ui/web/http_server.ts";
 import { LiveFeed } from "../../ui/web/live_feed.ts";
@@ -19,7 +19,9 @@ const REFRESH_MS = 1000;
 export interface WatchMeshOptions extends ListenOptions {
   readonly connection: Omit<MeshObserverOptions, "event" | "sample" | "memberList">;
   /** Rewrites a connection error for the page, for example to name flags instead of options. */
-  readonly formatError?: (message: string) => string;
+  readonly formatError?: (error: SeedError) => string;
+  /** Recognizes the nodes that only visit the mesh, which the page does not list as stopped. */
+  readonly isTemporary?: (id: string) => boolean;
 }
 
 /**
@@ -29,13 +31,14 @@ export interface WatchMeshOptions extends ListenOptions {
  */
 export async function watchMesh({
   connection,
-  formatError = String,
+  formatError = ({ message }) => message,
+  isTemporary,
   ...listen
 }: WatchMeshOptions): Promise<PageServer> {
   const title = `Mesh at ${connection.peers.join(", ")}`;
   const page = await meshPage(title);
   const feed = new LiveFeed();
-  const monitor = new MeshMonitor();
+  const monitor = new MeshMonitor(isTemporary);
   const dashboard = new MeshDashboard();
   const replay = new MeshReplay(feed, title);
   let observer: MeshObserver | undefined;
@@ -43,7 +46,7 @@ export async function watchMesh({
   const timer = setInterval(() => {
     view = monitor.update(observer?.members ?? [], monotonicNowMs());
     replay.onView(view);
-    const error = observer?.seeds.find(({ state }) => state === "failed")?.lastError?.message;
+    const error = observer?.seeds.find(({ state }) => state === "failed")?.lastError;
     feed.broadcast(
       "dashboard",
       dashboard.update(view, monotonicNowMs(), error && formatError(error)),

@@ -60,7 +60,7 @@ export function watchCommand(): Command {
     )
     .argument(
       "[target]",
-      "run name, HOST:PORT of a mesh node, or results directory (default: the most recent run)",
+      "run name, UDP HOST:PORT of a mesh node, or results directory (default: the most recent run)",
     )
     .optionsGroup("For a run:")
     .option("--control", "let any viewer kill robots and change the faults")
@@ -129,6 +129,11 @@ async function perform(
     accept("a mesh", "keyFile", "cluster");
     const { showMesh } = await import("../mesh/watch.ts");
     return showMesh(target, flags);
+  }
+  if (target?.includes("://")) {
+    const { SCORES_HINT } = await import("../mesh/watch.ts");
+    const expected = "the UDP address of a mesh node, as HOST:PORT";
+    throw usageError(`cannot watch ${target}: expected ${expected}; ${SCORES_HINT}`);
   }
   if (target !== undefined && !isRunName(target) && !isDirectory(target)) {
     const expected = "a run name, an existing directory, or HOST:PORT of a mesh node";

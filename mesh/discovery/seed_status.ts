@@ -70,9 +70,13 @@ export const LOOKUP_TIMEOUT_ERROR: SeedError = {
 };
 
 export function timeoutError(address: string): SeedError {
+  // The HTTP transport passes a URL, and a transport that routes by ID passes no port.
+  const listens = /^[^/]+:\d+$/.test(address)
+    ? "this is its UDP address and not an HTTP one"
+    : "it listens on that address and port";
   return {
     reason: "timeout",
-    message: `no response from ${address}; check that the node is running, that it listens on that address and port, and that no firewall blocks it`,
+    message: `no response from ${address}; check that the node is running, that ${listens}, and that no firewall blocks it`,
   };
 }
 

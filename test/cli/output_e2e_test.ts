@@ -103,7 +103,7 @@ test.each([
   ["watch demo --cluster x", "cannot use --cluster: the target is a run"],
   ["watch localhost:1 --redis redis://a", "cannot use --redis: the target is a mesh"],
   ["watch store", "directory not found: store"],
-  ["watch http://localhost:5001", "expected a run name, an existing directory, or HOST:PORT"],
+  ["watch http://localhost:5001", "expected the UDP address of a mesh node, as HOST:PORT"],
   ["watch results/.keep", "cannot watch results/.keep: expected"],
   ["host demo --again", "unknown option '--again'"],
   ["run --repeat", "unknown option '--repeat'"],

@@ -136,6 +136,23 @@ test("reports unknown for an unreachable node and exports none of its old values
     expect(verdicts(await watch(30)).at(-1)).toBe("identical");
   }));
 
+test("names the nodes that have left, latest first, until they return or are reaped", () =>
+  simulateMesh(async (sim) => {
+    const [, b, c] = await sim.openAll(["a", "b", "c"], { reapTimeoutMs: 20_000 });
+    const watch = await observe(sim);
+    const verdict = async (seconds: number): Promise<string> =>
+      textOf("agreement", (await watch(seconds)).at(-1)!);
+    await b.close();
+    expect(await verdict(2)).toBe(
+      "Replicas agree 2 of 2 nodes reporting. All have the same data. Recently stopped: b.",
+    );
+    await c.close();
+    expect(await verdict(2)).toMatch(/ stopped: c, b\.$/);
+    await sim.open("b", { seeds: ["a"], reapTimeoutMs: 20_000 });
+    expect(await verdict(5)).toMatch(/ stopped: c\.$/);
+    expect(await verdict(120)).not.toContain("stopped");
+  }));
+
 test("omits a node once it has left or been reaped, and does not wait for its lost writes", () =>
   simulateMesh(async (sim) => {
     const [, b, c] = await sim.openAll(["a", "b", "c"], { reapTimeoutMs: 20_000 });

@@ -65,6 +65,34 @@ it("shows why it cannot connect to a mesh with another cluster name", async () =
   expect(errors).toEqual([]);
 });
 
+it("names a stopped node but no visitor, and counts only the members of each moment in the replay", async () => {
+  const a = await Mesh.open({ id: "a" });
+  onTestFinished(() => a.close());
+  const peers = [a.status().address];
+  const server = await watchMesh({
+    ...LISTEN,
+    connection: { peers },
+    isTemporary: (id) => id === "visitor",
+  });
+  onTestFinished(() => server.close());
+  const { page, errors } = await openWatched(browser);
+  await page.goto(server.url);
+  await waitForText(page, "#rings", /1 of 1 are up/);
+  for (const ids of [["b", "visitor"], ["b"]]) {
+    const others = await Promise.all(ids.map((id) => Mesh.open({ id, peers })));
+    for (const mesh of others) onTestFinished(() => mesh.close());
+    await waitForText(page, "#rings", new RegExp(`${ids.length + 1} of ${ids.length + 1} are up`));
+    await Promise.all(others.map((mesh) => mesh.close()));
+    await waitForText(page, "#rings", /1 of 1 are up/);
+    await waitForText(page, "#agreement", /1 of 1 node reporting.* stopped: b\.$/);
+  }
+  await page.click("#play");
+  await page.press("#axis", "Home");
+  // The nodes that joined later are not counted as down at the start.
+  expect(await page.textContent("#rings")).toMatch(/^(0 of 0|1 of 1) are up/);
+  expect(errors).toEqual([]);
+});
+
 it("finds messages by all that the placeholder offers, and shows no keys or values", async () => {
   const first = await Mesh.open({ id: "n1" });
   const peers = [first.status().address];

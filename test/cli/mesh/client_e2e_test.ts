@@ -139,6 +139,7 @@ test("names the cause if a member refuses the command or the value", async () =>
 test.each([
   [2, "pass --peers", ["get", "a"]],
   [2, "requires --key-file", ["get", "a", "--peers", "192.0.2.1:5001"]],
+  [2, "expected the UDP address", ["get", "a", "--peers", "http://127.0.0.1:9"]],
   [2, "both IPv4 and IPv6", ["get", "a", "--peers", "127.0.0.1:9,[::1]:9"]],
   [2, '--peers must come after "get"', ["--peers", "localhost:9", "get", "a"]],
   [

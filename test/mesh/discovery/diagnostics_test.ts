@@ -96,6 +96,13 @@ test.each<[string, Setup, string]>([
   }),
 );
 
+test("a silent UDP seed is reported with the hint that an HTTP address does not work", () =>
+  simulateMesh(async (sim) => {
+    const mesh = await sim.open("node", { seeds: ["web"] });
+    await sim.sleep(5000);
+    expect(mesh.status().seeds[0]!.lastError?.message).toContain("UDP address and not an HTTP one");
+  }));
+
 test("a real loopback socket with a remote seed is rejected", async () => {
   const peers = [`${REMOTE_IP}:7946`];
   await expect(Mesh.open({ peers })).rejects.toThrow("bound to the loopback address");
