@@ -22,7 +22,7 @@ const BODY_BYTES_MAX = 4096;
 /** The names and values in a request body. A form may repeat a name. */
 export type BodyFields = readonly (readonly [name: string, value: unknown])[];
 
-export interface Submission {
+export interface ScoreSubmission {
   readonly id: string;
   readonly score: number;
   /** The merge rule that the client expects, if it has named one. */
@@ -63,7 +63,7 @@ export function parseSubmission(
   c: Context,
   body: BodyFields,
   idOf: (name: string) => string,
-): Submission {
+): ScoreSubmission {
   const field = <Value>(name: string, parse: (value: unknown) => Value): Value => {
     const inBody = body.filter(([key]) => key === name).map(([, value]) => parse(value));
     const inQuery = parameter(c, name);

@@ -11,7 +11,14 @@ import { element, find } from "../../../ui/web/client/dom.ts";
 import type { ScoreRule } from "../core/shared_scores.ts";
 import { FORM_LABELS } from "../form_labels.ts";
 import { request } from "./request.ts";
-import { describeNewRule, type Entry, nameErrorOf, save, SCORE_RANGE, scoreOf } from "./save.ts";
+import {
+  describeNewRule,
+  type ScoreEntry,
+  nameErrorOf,
+  save,
+  SCORE_RANGE,
+  scoreOf,
+} from "./save.ts";
 
 const PLAYER_KEY = "player";
 
@@ -108,7 +115,7 @@ export class ScoreForm {
   }
 
   /** Saves a score, and shows its progress in `item`. */
-  async #send(entry: Entry, item: HTMLElement): Promise<void> {
+  async #send(entry: ScoreEntry, item: HTMLElement): Promise<void> {
     const { player, score } = entry;
     const show = (className: string, ...rest: (Node | string)[]): void => {
       item.className = className;

@@ -10,7 +10,7 @@ import { FORM_LABELS } from "../form_labels.ts";
 import { request } from "./request.ts";
 
 /** A score as the user has entered it. */
-export interface Entry {
+export interface ScoreEntry {
   readonly player: string;
   readonly score: number;
   /** The rule that the form showed. A node with another rule refuses the score. */
@@ -55,7 +55,10 @@ export function scoreOf(text: string): number | undefined {
 }
 
 /** Submits a score once. Never rejects. @param token Empty if the user has given none. */
-export async function save({ player, score, rule }: Entry, token: string): Promise<SaveOutcome> {
+export async function save(
+  { player, score, rule }: ScoreEntry,
+  token: string,
+): Promise<SaveOutcome> {
   const unauthorized = {
     kind: "unauthorized",
     error: token === "" ? "Token required" : "Invalid token",
