@@ -27,19 +27,35 @@ const INVALID_LINES: readonly (readonly [pattern: RegExp, problem: string])[] = 
   [/^[\w"-]+:\s|:$|^\[.*\]$|^(export )?[A-Z_]+=[^=]/, "looks like a heading or a setting"],
 ];
 
+/** 32 random bytes in hexadecimal, as from `hearsay mesh keygen`, or in padded base64. */
+const GENERATED_KEY = /^([\da-f]{64}|[\w+/-]{43}=)$/i;
+
+/** Marks a line as a passphrase. It is not part of the secret. */
+const PASSPHRASE_LABEL = /^passphrase:\s+/;
+
 /**
  * Returns the secrets in `text`, one per line, without comments and surrounding whitespace.
+ * A note looks just like a passphrase, so each of several lines must be a generated key or have the label.
  *
  * @throws InvalidValueError if a line is not a secret. The message never quotes the line.
  */
 export function parseSecrets(text: string): string[] {
   const lines = text.split(/\r\n?|\n/).map((line) => line.replace(COMMENT, "").trim());
-  for (const [index, line] of lines.entries()) {
-    const [, problem] = INVALID_LINES.find(([pattern]) => pattern.test(line)) ?? [];
+  const secrets = lines.map((line) => line.replace(PASSPHRASE_LABEL, ""));
+  const isAlone = secrets.filter((secret) => secret !== "").length === 1;
+  for (const [index, secret] of secrets.entries()) {
+    const [, problem] = INVALID_LINES.find(([pattern]) => pattern.test(secret)) ?? [];
     if (problem !== undefined)
       throw new InvalidValueError(`invalid secret: line ${index + 1} ${problem}`);
   }
-  return lines.filter((line) => line !== "");
+  const doubtful = lines.findIndex(
+    (line) => line !== "" && !GENERATED_KEY.test(line) && !PASSPHRASE_LABEL.test(line),
+  );
+  if (!isAlone && doubtful !== -1)
+    throw new InvalidValueError(
+      `invalid secret: line ${doubtful + 1} is not a generated key, and not the only line; start it with "# " if it is a note, or with "passphrase: " if it is a secret`,
+    );
+  return secrets.filter((secret) => secret !== "");
 }
 
 /**

@@ -27,7 +27,7 @@ test.each([
 
 test("includes the key file's path in the error if an encryption key is too short", async () => {
   const file = join(tempDirectory(), "keys");
-  writeFileSync(file, "a key that is long enough\nshort\n");
+  writeFileSync(file, `${"0".repeat(64)}\npassphrase: short\n`);
   const { code, stderr } = await hearsayInProcess(["mesh", "a", "0", "--key-file", file]);
   const problem = "a key must have at least 12 characters, got 5";
   expect([code, stderr]).toEqual([2, `hearsay: cannot use the key file ${file}: ${problem}\n`]);
@@ -209,9 +209,9 @@ test("prints a helpful message if the store is empty or no key file is configure
 
 test("the 'keys' command reloads the encryption key file while the node is running", async () => {
   const file = join(tempDirectory(), "keys");
-  const old = "the old passphrase";
-  const next = "the new passphrase";
-  writeFileSync(file, `${old}\n`);
+  const old = "passphrase: the old passphrase";
+  const next = "0123456789abcdef".repeat(4);
+  writeFileSync(file, "the old passphrase\n");
   const nodes = await startMesh(["a", "b"], "--key-file", file);
   for (const lines of [[old, next], [next, old], [next]]) {
     writeFileSync(file, lines.join("\n"));

@@ -10,6 +10,7 @@ import { tempDirectory } from "../../support/hearsay.ts";
 import { simulateMesh } from "../../support/simulated_mesh.ts";
 
 const KEY = "correct horse battery#staple";
+const GENERATED = "0123456789abcdef".repeat(4);
 const PEM = generateKeyPairSync("ed25519").publicKey.export({ type: "spki", format: "pem" });
 
 function fileWith(content: string | Uint8Array): string {
@@ -19,6 +20,7 @@ function fileWith(content: string | Uint8Array): string {
 }
 
 it.each([
+  ["the label of a passphrase", `passphrase: ${KEY}\n`],
   ["a final newline", `${KEY}\n`],
   ["comment lines", `# the cluster key\n${KEY}\n  #the-previous-key\n`],
   ["a trailing comment", `${KEY}\t# added in March`],
@@ -44,6 +46,13 @@ it.each([
   ["a JavaScript comment", "// the cluster key", "looks like a comment"],
   ["an INI comment", "; the cluster key", "looks like a comment"],
   ["an ambiguous trailing comment", `${KEY} #1`, "looks like a comment"],
+  [
+    "a note above a key",
+    `key of the production cluster\n${GENERATED}`,
+    "line 1 is not a generated",
+  ],
+  ["a note without spaces", `${GENERATED}\n\nrotated-2026-03-01`, "line 3 is not a generated"],
+  ["a note beside a passphrase", `key of the shop\n${KEY}`, "line 1 is not a generated"],
   ["a separator line", "-".repeat(40), "looks like a comment"],
   ["a heading", "The production key:", "looks like a heading"],
   ["YAML", "apiVersion: v1", "or a setting"],
@@ -61,8 +70,8 @@ it.each(["//", "--"])("accepts a base64 key that starts with %s", (prefix) => {
 });
 
 it("accepts several secrets only in a key file", async () => {
-  const text = `${KEY}\nthe previous key\n`;
-  expect(readKeys(fileWith(text))).toEqual([KEY, "the previous key"]);
+  const text = `${GENERATED}\npassphrase: ${KEY}\n`;
+  expect(readKeys(fileWith(text))).toEqual([GENERATED, KEY]);
   expect(() => readToken(fileWith(text))).toThrow("expected one token, got 2");
   await expect(Mesh.open({ keys: [text] })).rejects.toThrow(InvalidValueError);
 });
