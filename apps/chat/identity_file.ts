@@ -58,6 +58,6 @@ async function writeKey(fileSystem: FileSystem, path: string, pem: string): Prom
   } finally {
     await file.close();
   }
-  await fileSystem.rename(temporary, path);
+  fileSystem.renameSync(temporary, path);
   await fileSystem.syncDirectory(dirname(path));
 }

@@ -4,15 +4,20 @@
  * @module
  */
 import {
+  close,
+  closeSync,
   fdatasync,
   fdatasyncSync,
   fstatSync,
   fsync,
   ftruncateSync,
+  open as openDescriptor,
   readSync,
+  renameSync,
+  write,
   writeSync,
 } from "node:fs";
-import { type FileHandle, open, readFile, rename, rm } from "node:fs/promises";
+import { type FileHandle, open, readFile, rm } from "node:fs/promises";
 import { promisify } from "node:util";
 import { isError } from "../errors.ts";
 import { lockDirectory } from "./directory_lock.ts";
@@ -39,10 +44,10 @@ export interface FileSystem {
   /** Creates and opens an owner-only file. Rejects with `EEXIST` if it exists. */
   create(path: string): Promise<OpenFile>;
   /**
-   * Renames a file within its directory, atomically replacing `to`. On Windows, it rejects with
+   * Renames a file within its directory, atomically replacing `to`. On Windows, it throws
    * `EPERM` while `to` is open.
    */
-  rename(from: string, to: string): Promise<void>;
+  renameSync(from: string, to: string): void;
   /** Removes a file if it exists. */
   remove(path: string): Promise<void>;
 }
@@ -66,13 +71,13 @@ export interface BlockingFile {
 export interface OpenFile extends ReadableFile {
   /** Writes all of `bytes`. A failed write may have written some of them. */
   write(offset: number, bytes: Uint8Array): Promise<void>;
-  truncate(length: number): Promise<void>;
   /** Makes the content and size durable. */
   sync(): Promise<void>;
-  /** The same operations for a process that is exiting. A pending `write` may still follow them. */
-  readonly blocking: BlockingFile;
+  /** The operations that no turn of the event loop may interrupt. A pending `write` may follow them. */
+  readonly blocking: BlockingFile & { close(): void };
   /** Checks whether the file has been removed or replaced since it was opened. */
   isRemoved(): boolean;
+  /** Closes the file, unless it is closed already. No operation may be pending. */
   close(): Promise<void>;
 }
 
@@ -94,9 +99,9 @@ export const NODE_FILE_SYSTEM: FileSystem = {
     }
   },
   readFile: (path) => readFile(path),
-  open: async (path) => wrapHandle(await open(path, "r+")),
-  create: async (path) => wrapHandle(await open(path, "wx+", FILE_MODE)),
-  rename: (from, to) => rename(from, to),
+  open: async (path) => wrapDescriptor(await promisify(openDescriptor)(path, "r+")),
+  create: async (path) => wrapDescriptor(await promisify(openDescriptor)(path, "wx+", FILE_MODE)),
+  renameSync: (from, to) => renameSync(from, to),
   remove: (path) => rm(path, { force: true }),
 };
 
@@ -133,10 +138,8 @@ export function blockingFile(file: { readonly fd: number }): BlockingFile {
  * Makes a file durable through its descriptor, because the `FileHandle` of Yarn Plug'n'Play does not
  * implement `sync()` and `datasync()`. The caller must keep the file open until this resolves.
  */
-export async function syncFile(file: FileHandle, sync: typeof fsync = fsync): Promise<void> {
-  // A closed handle has the descriptor -1, which Node would report as an invalid argument.
-  if (file.fd < 0) throw Object.assign(new Error("cannot sync a closed file"), { code: "EBADF" });
-  await promisify(sync)(file.fd);
+export async function syncFile(file: FileHandle): Promise<void> {
+  await promisify(fsync)(file.fd);
 }
 
 /** Checks whether `error` is a system error with one of the given codes. */
@@ -152,19 +155,34 @@ export function ignoreOnWindows(error: unknown): void {
   if (process.platform !== "win32") throw error;
 }
 
-function wrapHandle(handle: FileHandle): OpenFile {
+/** Uses a plain descriptor, because a `FileHandle` cannot be closed synchronously. */
+function wrapDescriptor(fd: number): OpenFile {
+  let isOpen = true;
+  const file = {
+    get fd(): number {
+      // The system may have given the number to another file.
+      if (!isOpen) throw Object.assign(new Error("cannot use a closed file"), { code: "EBADF" });
+      return fd;
+    },
+  };
+  const release = <T>(closeDescriptor: (fd: number) => T): T | undefined => {
+    if (!isOpen) return undefined;
+    isOpen = false;
+    return closeDescriptor(fd);
+  };
   return {
-    ...readableFile(handle),
+    ...readableFile(file),
     async write(offset, bytes) {
       for (let done = 0; done < bytes.length;)
-        done += (await handle.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;
+        done += await new Promise<number>((resolve, reject) => {
+          write(file.fd, bytes, done, bytes.length - done, offset + done, (error, count) =>
+            error ? reject(error) : resolve(count),
+          );
+        });
     },
-    // In the thread pool, a truncation could overtake the blocking writes of an exiting process and
-    // destroy them. A journal truncates only once, after a crash.
-    truncate: async (length) => ftruncateSync(handle.fd, length),
-    sync: () => syncFile(handle, fdatasync),
-    blocking: blockingFile(handle),
-    isRemoved: () => fstatSync(handle.fd).nlink === 0,
-    close: () => handle.close(),
+    sync: async () => promisify(fdatasync)(file.fd),
+    blocking: { ...blockingFile(file), close: () => release(closeSync) },
+    isRemoved: () => fstatSync(file.fd).nlink === 0,
+    close: async () => release(promisify(close)),
   };
 }

@@ -22,7 +22,11 @@ export class DiskJournal implements Journal {
 
   /** Writes the record immediately, and throws if the disk fails. */
   append(record: Uint8Array): void {
-    this.#disk.append(this.#name, record);
+    this.#disk.append(this.#name, new Uint8Array(record));
+  }
+
+  write(): boolean {
+    return true;
   }
 
   async flush(): Promise<void> {}

@@ -2,7 +2,7 @@
  * A durable, append-only list of records in a file. See disk_journal.ts for a variant backed by a
  * node's `Disk`, which may be simulated.
  *
- * Records appended during a write share the next fsync (group commit: DeWitt et al. 1984,
+ * Records appended during a flush share the next fsync (group commit: DeWitt et al. 1984,
  * "Implementation Techniques for Main Memory Database Systems").
  *
  * @module
@@ -12,7 +12,6 @@ import { isError } from "../errors.ts";
 import { type FileSystem, hasErrorCode, NODE_FILE_SYSTEM } from "../platform/file_system.ts";
 import { UserError } from "../platform/user_error.ts";
 import { StorageLockedError, StorageUnavailableError } from "./errors.ts";
-import { FrameQueue } from "./frame_queue.ts";
 import type { Journal } from "./journal_contract.ts";
 import { JournalFile } from "./journal_file.ts";
 
@@ -26,9 +25,6 @@ interface JournalOptions {
   /** @default NODE_FILE_SYSTEM */
   readonly fileSystem?: FileSystem;
 }
-
-/** Limit on the records held for a retry, so that a long disk outage cannot exhaust memory. */
-const RETRY_BYTES_MAX = 16 * 2 ** 20;
 
 /**
  * Opens the journal `name` in `directory`, creating both if necessary, and locks the directory.
@@ -45,7 +41,7 @@ const RETRY_BYTES_MAX = 16 * 2 ** 20;
  * const directory = mkdtempSync("/tmp/journal-");
  * const first = await openJournal(directory);
  * first.append(new TextEncoder().encode("hello"));
- * await first.flush(); // Now it survives a kill.
+ * await first.flush(); // Now it survives a power cut.
  * await first.close();
  * const second = await openJournal(directory);
  * for (const record of second.records) console.log(new TextDecoder().decode(record)); // hello
@@ -81,19 +77,12 @@ export async function openJournal(
 class FileJournal implements Journal {
   readonly #lock: Disposable;
   #file: JournalFile;
-  /** Records that are not yet durable, or `undefined` if they exceeded the retry limit. */
-  #unwritten: FrameQueue | undefined = new FrameQueue();
-  /** Records appended since the running snapshot started. */
-  #sinceSnapshot: FrameQueue | undefined;
-  /** A complete snapshot whose rename over the file may take effect at any moment. */
-  #incoming: { readonly file: JournalFile; readonly unwritten: FrameQueue } | undefined;
-  /** The most recent write error. */
-  #error: unknown;
-  #isFailing = false;
-  /** The end of the chain that serializes access to the file. It never rejects. */
+  /** Records appended since the running snapshot started, which its file has yet to get. */
+  #sinceSnapshot: Uint8Array[] | undefined;
+  /** The end of the chain that serializes commits. It never rejects. */
   #lastTask: Promise<void> = Promise.resolve();
-  /** A write that has not started yet, so it will include any record appended now. */
-  #nextWrite: Promise<void> | undefined;
+  /** A commit that has not started yet, so it will include any record appended now. */
+  #nextCommit: Promise<void> | undefined;
   #snapshot: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
 
@@ -108,27 +97,25 @@ class FileJournal implements Journal {
 
   append(record: Uint8Array): void {
     if (this.#closing !== undefined) return;
-    this.#sinceSnapshot?.push(record);
-    if (this.#unwritten === undefined) return;
-    this.#unwritten.push(record);
-    // While the disk is failing, only flush() retries, so the caller controls the retry rate.
-    if (!this.#isFailing) void this.#scheduleWrite();
-    else if (this.#unwritten.sizeBytes > RETRY_BYTES_MAX) this.#unwritten = undefined;
+    this.#sinceSnapshot?.push(new Uint8Array(record));
+    this.#file.append(record);
+  }
+
+  write(): boolean {
+    return this.#file.write();
   }
 
   flush(): Promise<void> {
-    return this.#closing === undefined ? this.#scheduleWrite() : this.#rejectClosed();
+    if (this.#closing !== undefined) return this.#rejectClosed();
+    this.#nextCommit ??= this.#enqueue(() => {
+      this.#nextCommit = undefined;
+      return this.#file.commit();
+    });
+    return this.#nextCommit;
   }
 
   flushSync(): void {
-    // It is unknown which of the two files a restart will find, so both get the records.
-    const incoming = this.#incoming;
-    incoming?.file.appendSync(incoming.unwritten);
-    if (incoming !== undefined && this.#file.isReleased) return;
-    if (this.#unwritten === undefined) throw this.#error;
-    if (this.#unwritten.sizeBytes === 0) return;
-    this.#file.appendSync(this.#unwritten);
-    if (incoming === undefined) this.#file.checkNotRemoved();
+    this.#file.syncNow();
   }
 
   snapshot(records: Iterable<Uint8Array>): Promise<void> {
@@ -144,34 +131,16 @@ class FileJournal implements Journal {
 
   async #flushAndRelease(): Promise<void> {
     await this.#snapshot?.catch(() => {});
+    await this.#lastTask;
     try {
-      await this.#scheduleWrite();
+      await this.#file.commitAndClose();
     } finally {
-      await this.#file.close();
       this.#lock[Symbol.dispose]();
     }
   }
 
-  #scheduleWrite(): Promise<void> {
-    this.#nextWrite ??= this.#enqueue(() => this.#write());
-    return this.#nextWrite;
-  }
-
-  async #write(): Promise<void> {
-    this.#nextWrite = undefined;
-    if (this.#unwritten === undefined) throw this.#error;
-    if (this.#unwritten.sizeBytes === 0 && !this.#isFailing) return;
-    try {
-      await this.#file.append(this.#unwritten);
-      await this.#file.syncName();
-      this.#isFailing = false;
-    } catch (error) {
-      this.#fail(error);
-    }
-  }
-
   async #replace(records: Iterable<Uint8Array>): Promise<void> {
-    const sinceSnapshot = new FrameQueue();
+    const sinceSnapshot: Uint8Array[] = [];
     this.#sinceSnapshot = sinceSnapshot;
     try {
       const replacement = await this.#file.createReplacement(records);
@@ -182,38 +151,29 @@ class FileJournal implements Journal {
     }
   }
 
-  async #switchTo(replacement: JournalFile, sinceSnapshot: FrameQueue): Promise<void> {
-    this.#incoming = { file: replacement, unwritten: sinceSnapshot };
+  async #switchTo(replacement: JournalFile, sinceSnapshot: Uint8Array[]): Promise<void> {
+    const previous = this.#file;
     try {
       // These records may have been acknowledged, so they must be durable before the rename.
-      await replacement.append(sinceSnapshot);
-      await replacement.replace(this.#file);
+      for (const record of sinceSnapshot.splice(0)) replacement.append(record);
+      await replacement.commitFrames();
+      // No turn passes from here on, so the file under the journal's name always has every record.
+      for (const record of sinceSnapshot) replacement.append(record);
+      replacement.replace(previous);
     } catch (error) {
-      this.#incoming = undefined;
       await replacement.discard();
       throw error;
     }
-    this.#incoming = undefined;
-    const previous = this.#file;
     this.#file = replacement;
-    this.#unwritten = sinceSnapshot;
     this.#sinceSnapshot = undefined;
-    this.#isFailing = false;
-    if (sinceSnapshot.sizeBytes > 0) void this.#scheduleWrite();
     await previous.close();
-    await replacement.syncName().catch((error: unknown) => this.#fail(error));
+    await replacement.commit();
   }
 
   #enqueue(task: () => Promise<void>): Promise<void> {
     const result = this.#lastTask.then(task);
     this.#lastTask = result.catch(() => {});
     return result;
-  }
-
-  #fail(error: unknown): never {
-    this.#error = error;
-    this.#isFailing = true;
-    throw error;
   }
 
   #rejectClosed(): Promise<void> {

@@ -12,10 +12,15 @@ export interface Journal {
    */
   readonly records: Iterable<Uint8Array>;
   /**
-   * Queues a record for writing without copying it, so the caller must not modify it afterward. The
-   * queue is unbounded, so a fast writer must flush regularly.
+   * Queues a copy of a record. The queue is unbounded, so a fast writer must flush regularly.
    */
   append(record: Uint8Array): void;
+  /**
+   * Hands the queued records to the operating system before it returns, so that they survive the end
+   * of the process, but not yet a power cut. Returns false if that fails or the previous write has
+   * failed. Only a flush then tries again, and reports the error.
+   */
+  write(): boolean;
   /**
    * Resolves once all previously appended records are durable. Rejects with the system error if a
    * write fails. A later flush retries the unwritten records in order. If more than 16 MiB of them
@@ -23,8 +28,8 @@ export interface Journal {
    */
   flush(): Promise<void>;
   /**
-   * Writes all previously appended records before it returns, for a process that is exiting. It may
-   * interrupt a flush, a snapshot or `close()`. Throws the system error if a write fails.
+   * Writes and syncs all previously appended records before it returns, for a process that is exiting.
+   * It may interrupt a flush, a snapshot or `close()`. Throws the system error if a write fails.
    */
   flushSync(): void;
   /**
@@ -34,6 +39,9 @@ export interface Journal {
    * leaves the journal unchanged; a successful one repairs a failed journal.
    */
   snapshot(records: Iterable<Uint8Array>): Promise<void>;
-  /** Flushes and closes the journal. Releases the file and the lock even if the flush fails. */
+  /**
+   * Flushes and closes the journal. Releases the file and the lock even if the flush fails. It waits
+   * for a running flush or snapshot and does the rest synchronously, so flush large amounts first.
+   */
   close(): Promise<void>;
 }

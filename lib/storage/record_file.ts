@@ -8,20 +8,23 @@
  * body    length-prefixed records
  * ```
  *
- * An append syncs its frame and then commits it by syncing the new length to the older slot
- * (record_writer.ts). Bytes after the committed length were never acknowledged and are ignored.
- * Missing or invalid bytes before it are corruption. This takes two syncs: with one, a crash could
- * leave exactly the same bytes as later damage to the last frame.
+ * A commit syncs the new frames, and then syncs the new length to the older slot (record_writer.ts).
+ * Missing or invalid bytes before the committed length are corruption. This takes two syncs: with
+ * one, a crash could leave exactly the same bytes as later damage to the last frame.
  *
- * A crash can tear a slot only while the file ends with a synced frame that the other slot does not
- * cover. An invalid slot is therefore accepted only in that state, and the whole file then counts as
- * committed. Like SQLite's "powersafe overwrite", this assumes that an interrupted write leaves
- * neighboring bytes alone. A device that damages them causes an error, not a silent loss.
+ * Frames may follow the committed length. A process that is killed leaves them whole, so they are
+ * read too. A power cut can tear them, so the first invalid one ends the file.
+ *
+ * A crash can tear a slot only while a synced frame follows the length in the other slot. An invalid
+ * slot is therefore accepted only in that state. Like SQLite's "powersafe overwrite", this assumes
+ * that an interrupted write leaves neighboring bytes alone. A device that damages them causes an
+ * error, not a silent loss. Only two faults together can pass for a power cut: one in the newer slot,
+ * and one in a frame of the last commit other than its first.
  *
  * @module
  */
 import { crc32 } from "node:zlib";
-import { ByteReader, ByteWriter } from "../bytes.ts";
+import { ByteReader } from "../bytes.ts";
 import type { ReadableFile } from "../platform/file_system.ts";
 import { StorageCorruptError, StorageVersionError } from "./errors.ts";
 
@@ -48,12 +51,13 @@ export const FRAME_BYTES = 2 ** 20;
 
 /** The state of a file, as far as a writer needs it. */
 export interface CommitState {
-  /** Committed length in bytes. */
+  /** The end of the last valid frame. */
   readonly length: number;
+  readonly committedLength: number;
   /** Index of the slot that the next commit overwrites. */
   readonly nextSlot: number;
-  /** The part that an interrupted append left incomplete, if any. */
-  readonly torn: "slot" | "tail" | undefined;
+  /** Whether an interrupted write has left bytes after `length`. */
+  readonly hasTornTail: boolean;
 }
 
 /** Encodes the header of a new file of `length` bytes. */
@@ -74,13 +78,20 @@ export function slotOffset(index: number): number {
 
 /** Encodes a frame that will be written at the given file offset. */
 export function encodeFrame(body: Uint8Array, offset: number): Uint8Array {
-  const header = new ByteWriter(FRAME_HEADER_BYTES)
-    .fixed(body.length)
-    .fixed(checksumOf(body, offset));
-  return Buffer.concat([header.finish(), body]);
+  const frame = Buffer.allocUnsafe(FRAME_HEADER_BYTES + body.length);
+  frame.set(body, FRAME_HEADER_BYTES);
+  sealFrame(frame, 0, frame.length, offset);
+  return frame;
 }
 
-/** Reads the records that were committed when the reader was created. */
+/** Fills in the header of the frame from `start` to `end`, which belongs at the given file offset. */
+export function sealFrame(bytes: Buffer, start: number, end: number, offset: number): void {
+  const body = bytes.subarray(start + FRAME_HEADER_BYTES, end);
+  bytes.writeUInt32LE(body.length, start);
+  bytes.writeUInt32LE(checksumOf(body, offset), start + 4);
+}
+
+/** Reads the records that the file had when the reader was created. */
 export class RecordFile {
   readonly #path: string;
   readonly #file: ReadableFile;
@@ -116,7 +127,7 @@ export class RecordFile {
   }
 
   /**
-   * Checks every committed frame and returns the state from which writing continues.
+   * Checks every frame and returns the state from which writing continues.
    *
    * @throws StorageCorruptError if a frame is corrupt.
    */
@@ -141,32 +152,39 @@ export class RecordFile {
     if (header.length < HEADER_BYTES) throw this.#corrupt("the header is truncated");
     const slots = [decodeSlot(header, 0), decodeSlot(header, 1)];
     const lengths = slots.filter((slot) => slot !== undefined);
-    const length = Math.max(...lengths);
-    if (size < length) throw this.#corrupt(`the file is truncated to ${size} of ${length} bytes`);
-    if (lengths.length === slots.length) {
-      const nextSlot = slots.indexOf(Math.min(...lengths));
-      return { length, nextSlot, torn: size > length ? "tail" : undefined };
-    }
-    if (lengths.length === 0 || size === length) throw this.#corrupt("the header is corrupt");
-    return { length: size, nextSlot: slots.indexOf(undefined), torn: "slot" };
+    if (lengths.length === 0) throw this.#corrupt("the header is corrupt");
+    const committedLength = Math.max(...lengths);
+    if (size < committedLength)
+      throw this.#corrupt(`the file is truncated to ${size} of ${committedLength} bytes`);
+    let length = committedLength;
+    for (let body; (body = this.#validBodyAt(length, size));)
+      length += FRAME_HEADER_BYTES + body.length;
+    const hasTornSlot = lengths.length < slots.length;
+    if (hasTornSlot && length === committedLength) throw this.#corrupt("the header is corrupt");
+    const nextSlot = slots.indexOf(hasTornSlot ? undefined : Math.min(...lengths));
+    return { length, committedLength, nextSlot, hasTornTail: size > length };
   }
 
   #bodyAt(offset: number): Buffer {
-    const header = this.#view(offset, FRAME_HEADER_BYTES);
-    const body = this.#view(offset + FRAME_HEADER_BYTES, header.readUInt32LE(0));
-    if (body.length === 0 || checksumOf(body, offset) !== header.readUInt32LE(4))
-      throw this.#corrupt(`the file is corrupt at byte ${offset}`);
+    const body = this.#validBodyAt(offset, this.#state.length);
+    if (body === undefined) throw this.#corrupt(`the file is corrupt at byte ${offset}`);
     return body;
   }
 
-  #view(offset: number, length: number): Buffer {
-    const remaining = this.#state.length - offset;
-    if (length > remaining) throw this.#corrupt(`the file is corrupt at byte ${offset}`);
+  #validBodyAt(offset: number, end: number): Buffer | undefined {
+    const header = this.#view(offset, FRAME_HEADER_BYTES, end);
+    const body = header && this.#view(offset + FRAME_HEADER_BYTES, header.readUInt32LE(0), end);
+    if (header === undefined || body === undefined || body.length === 0) return undefined;
+    return checksumOf(body, offset) === header.readUInt32LE(4) ? body : undefined;
+  }
+
+  /** Returns some bytes, unless they reach past `end` or the file has been truncated meanwhile. */
+  #view(offset: number, length: number, end: number): Buffer | undefined {
+    if (offset + length > end) return undefined;
     if (offset < this.#chunkOffset || offset + length > this.#chunkOffset + this.#chunk.length) {
-      this.#chunk = this.#file.read(offset, Math.min(Math.max(length, CHUNK_BYTES), remaining));
+      this.#chunk = this.#file.read(offset, Math.min(Math.max(length, CHUNK_BYTES), end - offset));
       this.#chunkOffset = offset;
-      if (this.#chunk.length < length)
-        throw this.#corrupt("the file was truncated while being read");
+      if (this.#chunk.length < length) return undefined;
     }
     return this.#chunk.subarray(offset - this.#chunkOffset, offset - this.#chunkOffset + length);
   }

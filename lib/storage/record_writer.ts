@@ -14,7 +14,6 @@ import {
   encodeHeader,
   encodeSlot,
   FRAME_BYTES,
-  FRAME_HEADER_BYTES,
   HEADER_BYTES,
   slotOffset,
 } from "./record_file.ts";
@@ -25,14 +24,23 @@ export type WriteStep =
   | { readonly kind: "truncate"; readonly length: number }
   | { readonly kind: "sync" };
 
+const EMPTY_FILE: CommitState = {
+  length: HEADER_BYTES,
+  committedLength: HEADER_BYTES,
+  nextSlot: 0,
+  hasTornTail: false,
+};
+
 export class RecordWriter {
   #state: CommitState;
-  /** The length of the file that {@linkcode appendAhead} has committed. */
-  #aheadLength = 0;
 
   /** @param state State of an existing file. For a new file, omit it and call `initialize`. */
-  constructor(state: CommitState = { length: HEADER_BYTES, nextSlot: 0, torn: undefined }) {
+  constructor(state: CommitState = EMPTY_FILE) {
     this.#state = state;
+  }
+
+  get state(): CommitState {
+    return this.#state;
   }
 
   /** Fills an empty file. This is not atomic, so the file must have a temporary name. */
@@ -45,60 +53,36 @@ export class RecordWriter {
     }
     yield { kind: "write", offset: 0, bytes: encodeHeader(length) };
     yield { kind: "sync" };
-    this.#state = { ...this.#state, length };
+    this.#state = { ...this.#state, length, committedLength: length };
   }
 
-  /**
-   * Appends one frame atomically. After a failure the frame may be committed, so the next call must
-   * pass the same body. It is then written again, because a failed fsync may discard dirty pages.
-   */
+  /** Appends one frame atomically and commits it. After a failure, the frame may be in the file. */
   *append(body: Uint8Array): Generator<WriteStep, void> {
-    yield* this.#repair();
+    yield* this.repair();
     const { length } = this.#state;
     const bytes = encodeFrame(body, length);
     yield { kind: "write", offset: length, bytes };
     yield { kind: "sync" };
-    yield* this.#commit(length + bytes.length);
+    yield* this.commit(length + bytes.length);
   }
 
   /**
-   * Appends frames while the steps of an {@linkcode append} may be suspended, and its latest write
-   * may still take effect. That write does no harm: a frame gets the same bytes at the same offset
-   * here, and the commit uses the other slot.
-   *
-   * @param bodies The bodies that `append` has yet to commit, in order. It must still get them all
-   *   if it continues.
+   * Removes a torn tail. This must be durable before the first write, because the tail may hold
+   * intact frames, which could otherwise come to follow a new one.
    */
-  *appendAhead(bodies: readonly Uint8Array[]): Generator<WriteStep, void> {
-    // The repair of a slot must not change which slot a suspended repair or append writes next.
-    yield* new RecordWriter(this.#state).#repair();
-    if (this.#state.torn === "tail") this.#state = { ...this.#state, torn: undefined };
-    let { length } = this.#state;
-    for (const body of bodies) {
-      if (length >= this.#aheadLength)
-        yield { kind: "write", offset: length, bytes: encodeFrame(body, length) };
-      length += FRAME_HEADER_BYTES + body.length;
-    }
-    if (length <= this.#aheadLength) return;
+  *repair(): Generator<WriteStep, void> {
+    if (!this.#state.hasTornTail) return;
+    yield { kind: "truncate", length: this.#state.length };
     yield { kind: "sync" };
-    yield* writeSlot(1 - this.#state.nextSlot, length);
-    this.#aheadLength = length;
+    this.#state = { ...this.#state, hasTornTail: false };
   }
 
-  /** Completes or removes what an interrupted append of an earlier process has left. */
-  *#repair(): Generator<WriteStep, void> {
-    const { length, torn } = this.#state;
-    if (torn === "slot") yield* this.#commit(length);
-    if (torn !== "tail") return;
-    yield { kind: "truncate", length };
-    yield { kind: "sync" };
-    this.#state = { ...this.#state, torn: undefined };
-  }
-
-  *#commit(length: number): Generator<WriteStep, void> {
+  /** Commits the frames before `length`, which must have been synced. */
+  *commit(length: number): Generator<WriteStep, void> {
     const { nextSlot } = this.#state;
-    yield* writeSlot(nextSlot, length);
-    this.#state = { length, nextSlot: 1 - nextSlot, torn: undefined };
+    yield { kind: "write", offset: slotOffset(nextSlot), bytes: encodeSlot(length) };
+    yield { kind: "sync" };
+    this.#state = { ...this.#state, length, committedLength: length, nextSlot: 1 - nextSlot };
   }
 }
 
@@ -123,9 +107,4 @@ export function* frameBodies(
     body.clear();
   }
   if (body.length > 0) yield body.finish();
-}
-
-function* writeSlot(index: number, length: number): Generator<WriteStep, void> {
-  yield { kind: "write", offset: slotOffset(index), bytes: encodeSlot(length) };
-  yield { kind: "sync" };
 }

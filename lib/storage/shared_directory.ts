@@ -31,7 +31,7 @@ export interface OtherJournal {
   readonly owner: string;
   /** Returns whether a process is using the journal now. */
   isLocked(): boolean;
-  /** Yields the records that are committed when the iteration begins. It needs no lock. */
+  /** Yields the records that the journal has when the iteration begins. It needs no lock. */
   records(): Iterable<Uint8Array>;
 }
 

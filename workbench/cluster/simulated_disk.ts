@@ -60,7 +60,7 @@ export class SimulatedDisk {
       readFile: (path) => run(path, () => Buffer.from(this.#directories.file(path).bytes)),
       open: (path) => run(path, () => this.#open(path, this.#directories.file(path))),
       create: (path) => run(path, () => this.#open(path, this.#directories.create(path))),
-      rename: (from, to) => run(from, () => this.#directories.rename(from, to)),
+      renameSync: (from, to) => this.#runNow(owner, from, () => this.#directories.rename(from, to)),
       remove: (path) => run(path, () => this.#directories.remove(path)),
     };
   }
@@ -80,7 +80,7 @@ export class SimulatedDisk {
   }
 
   /**
-   * Calls `action` just before the `nth` asynchronous operation from now (1 is the next) takes
+   * Calls `action` just before the `nth` operation from now (1 is the next) takes
    * effect, for example to crash there. Replaces any earlier hook.
    */
   beforeOperation(nth: number, action: () => void): void {
@@ -149,12 +149,13 @@ export class SimulatedDisk {
       read: (offset, length) => Buffer.from(opened().bytes.subarray(offset, offset + length)),
       write: (offset, bytes) =>
         this.#run(owner, path, () => this.#write(path, opened(), offset, bytes)),
-      truncate: (length) => this.#run(owner, path, () => opened().truncate(length)),
       sync: () => this.#run(owner, path, () => opened().sync()),
       blocking: {
-        write: (offset, bytes) => this.#write(path, opened(), offset, bytes),
-        truncate: (length) => opened().truncate(length),
-        sync: () => opened().sync(),
+        write: (offset, bytes) =>
+          this.#runNow(owner, path, () => this.#write(path, opened(), offset, bytes)),
+        truncate: (length) => this.#runNow(owner, path, () => opened().truncate(length)),
+        sync: () => this.#runNow(owner, path, () => opened().sync()),
+        close: () => void owner.handles.delete(handle),
       },
       isRemoved: () => this.#directories.files().every(([, other]) => other !== file),
       close: () => this.#schedule(owner, () => void owner.handles.delete(handle)),
@@ -177,6 +178,22 @@ export class SimulatedDisk {
     });
   }
 
+  /** Runs a blocking operation. It has no effect if `owner` has been killed, even by the hook. */
+  #runNow(owner: Process, path: string, action: () => void): void {
+    if (!this.#beginOperation(owner)) return;
+    if (this.isFailing) throw systemError("EIO", path);
+    action();
+  }
+
+  /** Counts an operation and runs the hook. Returns whether `owner` is still alive. */
+  #beginOperation(owner: Process): boolean {
+    if (owner === this.#process) {
+      this.#operationCount += 1;
+      if (this.#operationCount === this.#hook?.operation) this.#hook.action();
+    }
+    return owner === this.#process;
+  }
+
   /** Runs `action` after the latency, unless `owner` has been killed by then. */
   async #schedule<T>(owner: Process, action: () => T): Promise<T> {
     const { after, random } = this.#options;
@@ -184,10 +201,6 @@ export class SimulatedDisk {
       if (after === undefined) resolve();
       else after(random() * LATENCY_MS_MAX, resolve);
     });
-    if (owner === this.#process) {
-      this.#operationCount += 1;
-      if (this.#operationCount === this.#hook?.operation) this.#hook.action();
-    }
-    return owner === this.#process ? action() : new Promise<never>(() => {});
+    return this.#beginOperation(owner) ? action() : new Promise<never>(() => {});
   }
 }

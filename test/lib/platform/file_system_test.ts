@@ -22,7 +22,7 @@ describe.each([
     const file = await fileSystem.create((await createPaths()).a);
     await file.write(0, Uint8Array.of(1, 2, 3, 4));
     await file.write(1, Uint8Array.of(9));
-    await file.truncate(3);
+    file.blocking.truncate(3);
     await file.write(4, Uint8Array.of(5));
     await file.sync();
     expect(file.size()).toBe(5);
@@ -35,7 +35,7 @@ describe.each([
   it("keeps handles attached to their files across a rename", REQUIRES_POSIX, async () => {
     const { directory, a, b } = await createPaths();
     const files = [await fileSystem.create(a), await fileSystem.create(b)];
-    await fileSystem.rename(a, b);
+    fileSystem.renameSync(a, b);
     await fileSystem.syncDirectory(directory);
     await files[0]!.write(0, Uint8Array.of(1));
     files.push(await fileSystem.open(b));

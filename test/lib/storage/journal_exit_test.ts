@@ -1,7 +1,6 @@
-/** Tests `flushSync()` at every moment of a journal's asynchronous work. */
-import { expect, test } from "vitest";
+/** Tests `write()` and `flushSync()` at every moment of a journal's asynchronous work. */
+import { describe, expect, test } from "vitest";
 
-import type { FileSystem } from "../../../lib/platform/file_system.ts";
 import { openJournal } from "../../../lib/storage/journal.ts";
 import { slotOffset } from "../../../lib/storage/record_file.ts";
 import type { SimulatedDisk } from "../../../workbench/cluster/simulated_disk.ts";
@@ -18,24 +17,20 @@ const DAMAGE: Readonly<Record<string, (disk: SimulatedDisk) => void>> = {
     disk.directories.file(JOURNAL_PATH).write(slotOffset(0), new Uint8Array(4).fill(7)),
 };
 
-/** Returns the disk's file system, in which a truncation takes effect at once, as in the real one. */
-function fileSystemOf({ fileSystem }: SimulatedDisk): FileSystem {
-  const open: FileSystem["open"] = async (path) => {
-    const file = await fileSystem.open(path);
-    return { ...file, truncate: async (length) => file.blocking.truncate(length) };
-  };
-  return { ...fileSystem, open };
-}
-
 /** Exits `steps` microtasks into some appends and a snapshot. Returns whether they were complete. */
-async function exitAfter(steps: number, damage: string, lateCount: number): Promise<boolean> {
+async function exitAfter(
+  steps: number,
+  method: "write" | "flushSync",
+  damage: string,
+  lateCount: number,
+): Promise<boolean> {
   const disk = createDisk();
   const first = await openJournal(DIRECTORY, { fileSystem: disk.fileSystem });
   first.append(Uint8Array.of(0));
   await first.close();
   DAMAGE[damage]!(disk);
 
-  const journal = await openJournal(DIRECTORY, { fileSystem: fileSystemOf(disk) });
+  const journal = await openJournal(DIRECTORY, { fileSystem: disk.fileSystem });
   let count = 1;
   let hasExited = false;
   let isComplete = false;
@@ -54,7 +49,7 @@ async function exitAfter(steps: number, damage: string, lateCount: number): Prom
   hasExited = true;
   for (let flushes = 0; flushes < 3; flushes++) {
     append();
-    journal.flushSync();
+    journal[method]();
   }
   // The thread pool may still perform the operation that was pending.
   disk.beforeOperation(1 + lateCount, () => disk.kill());
@@ -70,11 +65,13 @@ async function exitAfter(steps: number, damage: string, lateCount: number): Prom
   return wasComplete;
 }
 
-test.each(Object.keys(DAMAGE).flatMap((damage) => [0, 1].map((late) => [damage, late] as const)))(
-  "flushSync() stores each record once in %s, with %i operations landing after it",
-  async (damage, lateCount) => {
-    let steps = 0;
-    while (!(await exitAfter(steps, damage, lateCount))) steps++;
-    expect(steps).toBeGreaterThan(100);
-  },
-);
+describe.each(["write", "flushSync"] as const)("%s()", (method) => {
+  test.each(Object.keys(DAMAGE).flatMap((damage) => [0, 1].map((late) => [damage, late] as const)))(
+    "stores each record once in %s, with %i operations landing after it",
+    async (damage, lateCount) => {
+      let steps = 0;
+      while (!(await exitAfter(steps, method, damage, lateCount))) steps++;
+      expect(steps).toBeGreaterThan(100);
+    },
+  );
+});

@@ -26,13 +26,13 @@ function open({ fileSystem }: SimulatedDisk): Promise<Journal> {
 /** Opens the journal on a file system that, like Windows, cannot replace a file that is open. */
 function openOnWindows(disk: SimulatedDisk, isOpenElsewhere = false): Promise<Journal> {
   const { fileSystem } = disk;
-  const rename = async (from: string, to: string): Promise<void> => {
+  const renameSync = (from: string, to: string): void => {
     // The lock and the replacement account for two handles.
     const isOpen = isOpenElsewhere || disk.handleCount > 2;
     if (isOpen && disk.directories.find(to)) throw systemError("EPERM", to);
-    await fileSystem.rename(from, to);
+    fileSystem.renameSync(from, to);
   };
-  return openJournal(DIRECTORY, { fileSystem: { ...fileSystem, rename } });
+  return openJournal(DIRECTORY, { fileSystem: { ...fileSystem, renameSync } });
 }
 
 function encode(number: number): Uint8Array {
@@ -42,7 +42,7 @@ function encode(number: number): Uint8Array {
 function ignore(): void {}
 
 /** Appends before, during and after a snapshot, and continues after write errors. */
-const storeOf = (openForWriting: typeof open): Store => ({
+const storeOf = (openForWriting: typeof open, writesDuringCommits = true): Store => ({
   async write(disk, onFlush) {
     const journal = await openForWriting(disk);
     let count = [...journal.records].length;
@@ -50,7 +50,15 @@ const storeOf = (openForWriting: typeof open): Store => ({
     const appendBatches = async (...sizes: number[]): Promise<void> => {
       for (const size of sizes) {
         for (let i = 0; i < size; i++) journal.append(encode(count++));
-        await journal.flush().then(() => onFlush(count), ignore);
+        const flushedCount = count;
+        const flushed = journal.flush().then(() => onFlush(flushedCount), ignore);
+        // Frames that are written during a commit can be torn together with its slot.
+        for (let i = writesDuringCommits ? 1 : size; i < size; i++) {
+          for (let step = 0; step < 5; step++) await Promise.resolve();
+          journal.append(encode(count++));
+          journal.write();
+        }
+        await flushed;
       }
     };
     await appendBatches(1, 5);
@@ -70,7 +78,23 @@ const storeOf = (openForWriting: typeof open): Store => ({
 
 const store = storeOf(open);
 
-testCorruption(store);
+// With several frames in the last commit, two faults can go unnoticed; see record_file.ts.
+testCorruption(storeOf(open, false));
+
+it("reports damage to any one byte of a commit that has several frames", async () => {
+  const disk = createDisk();
+  const journal = await open(disk);
+  for (const number of range(3)) {
+    journal.append(encode(number));
+    journal.write();
+  }
+  await journal.close();
+  const bytes = disk.copy().get(JOURNAL_PATH)!;
+  for (const [offset, byte] of bytes.entries()) {
+    disk.restore(new Map([[JOURNAL_PATH, bytes.with(offset, byte ^ 1)]]));
+    expect(await store.read(disk).then(String, String)).toMatch(/^(0,1,2$|Storage\w+Error)/);
+  }
+});
 
 describe.each([
   ["POSIX", store],
@@ -124,7 +148,8 @@ it("resumes writing on a full disk without room for a snapshot", async () => {
     journal.append(encode(number));
     await expect(journal.flush()).rejects.toMatchObject({ code: "ENOSPC" });
   }
-  disk.capacityBytes += 20;
+  // Each failed flush has sealed a frame of 10 bytes.
+  disk.capacityBytes += 30;
   await expect(journal.snapshot(range(3).map(encode))).rejects.toMatchObject({ code: "ENOSPC" });
   expect([...disk.copy().keys()]).toEqual([JOURNAL_PATH]);
   await journal.flush();

@@ -25,7 +25,7 @@ async function outcomesOf(fault: "crash" | "kill"): Promise<string[]> {
     const { disk, file } = await setUp(seed);
     await file.write(2, Buffer.from("12"));
     await file.write(4, Buffer.from("3"));
-    await disk.fileSystem.rename("/a", "/b");
+    disk.fileSystem.renameSync("/a", "/b");
     disk[fault]();
     outcomes.add(listing(disk));
   }
@@ -48,7 +48,7 @@ it("never completes the operations of a crashed process", async () => {
   const { disk, file } = await setUp();
   const { fileSystem } = disk;
   disk.beforeOperation(1, () => disk.crash());
-  const operations = [file.truncate(0), fileSystem.remove("/a")];
+  const operations = [file.write(0, Buffer.from("12")), fileSystem.remove("/a")];
   expect(await Promise.race([...operations, setImmediate("pending")])).toBe("pending");
   expect(listing(disk)).toBe("/a=..");
 });
