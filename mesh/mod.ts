@@ -70,6 +70,7 @@ export type { Platform } from "../lib/platform/platform.ts";
 export type { SendErrors } from "./discovery/diagnostics.ts";
 export type { SeedError, SeedStatus } from "./discovery/seed_status.ts";
 export {
+  HandoffError,
   JoinError,
   MergeRuleConflictError,
   MeshClosedError,

@@ -5,6 +5,7 @@
  */
 import { createInterface, type Interface } from "node:readline";
 import { Command, Option } from "commander";
+import { HandoffError } from "../../mesh/base/errors.ts";
 import { Mesh } from "../../mesh/node/mesh.ts";
 import type { MeshOptions } from "../../mesh/node/mesh_options.ts";
 import { UserError } from "../../lib/platform/user_error.ts";
@@ -22,7 +23,7 @@ import {
   idOption,
   peersOption,
 } from "../shared/mesh_flags.ts";
-import { commandLogger } from "../shared/mesh_logger.ts";
+import { commandLogger, withFlagNames } from "../shared/mesh_logger.ts";
 import { type NodeArguments, nodeArgumentsOf } from "./arguments.ts";
 import { clientCommands } from "./client.ts";
 import { waitForData } from "./initial_sync.ts";
@@ -134,7 +135,7 @@ async function runNode(words: readonly string[], flags: Flags): Promise<void> {
   const mesh = await Mesh.open(options).catch((error: unknown) => {
     throw listenProblem(error, formatAddress(node.bind));
   });
-  mesh.on("error", ({ message }) => reportError(message));
+  mesh.on("error", ({ message }) => reportError(withFlagNames(message)));
   let hasNameConflict = false;
   mesh.on("nameConflict", ({ message }) => {
     reportError(message);
@@ -148,18 +149,17 @@ async function runNode(words: readonly string[], flags: Flags): Promise<void> {
   // The handlers stay installed, so that closing the terminal cannot cut the final flush short.
   onSignals(() => prompt?.close());
   await prompt.ended;
-  const { hasWritten } = prompt;
   prompt = undefined;
-  const expectsPeer = node.peers.length > 0 || mesh.status().alive > 0;
-  if (!hasNameConflict && expectsPeer) {
-    // Drain even without writes of its own, because a node that has left may rely on this one.
-    const signal = AbortSignal.timeout(PEER_TIMEOUT_MS);
-    const result = await mesh.drain({ signal }).catch(() => undefined);
-    if (!result?.isHandedOff && hasWritten && flags.dir === undefined)
-      reportError("recent writes may be lost: no peer that is staying acknowledged them");
-  }
-  await mesh.close().catch(({ message }: Error) => {
-    throw new UserError(`cannot persist pending writes: ${message}`);
+  // With a directory, closing does not wait for a peer, but a script expects its writes to spread.
+  if (
+    !hasNameConflict &&
+    flags.dir !== undefined &&
+    (node.peers.length > 0 || mesh.status().alive > 0)
+  )
+    await mesh.drain({ signal: AbortSignal.timeout(PEER_TIMEOUT_MS) }).catch(() => {});
+  await mesh.close().catch((error: Error) => {
+    if (error instanceof HandoffError) throw new UserError(withFlagNames(error.message));
+    throw new UserError(`cannot persist pending writes: ${error.message}`);
   });
 }
 
@@ -194,8 +194,6 @@ const LINE_BYTES_MAX = 2 ** 20;
 /** The read-eval-print loop. Events are printed above the line being edited. */
 class Prompt {
   readonly ended: Promise<void>;
-  /** Whether a command has changed a key. */
-  hasWritten = false;
   readonly #mesh: Mesh;
   readonly #json: boolean;
   readonly #keyFile: string | undefined;
@@ -291,15 +289,12 @@ class Prompt {
       this.close();
       return;
     }
-    // Listen only during the command, because an expiry also has this node as its origin.
-    const unsubscribe = this.#mesh.on("change", () => (this.hasWritten = true));
     const result = executeLine(line, {
       mesh: this.#mesh,
       partition: (ids) => this.#mesh.partition(ids),
       watch: (isOn) => this.#watch(isOn),
       keyFile: this.#keyFile,
     });
-    unsubscribe();
     if (result?.isError === true && !this.#isInteractive) process.exitCode ||= 2;
     if (result !== undefined) this.#print(result.lines, result.data);
     else if (process.stdin.isTTY) this.#lines.prompt();

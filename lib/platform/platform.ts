@@ -11,6 +11,7 @@ import { REAL_TIME } from "./clock.ts";
 import { isExiting, onExit } from "./exit_hooks.ts";
 import { type FileSystem, NODE_FILE_SYSTEM } from "./file_system.ts";
 import { LookupQueue } from "./lookup_queue.ts";
+import { projectDirectory } from "./project.ts";
 import { bindTcp, type TcpPort } from "./tcp_port.ts";
 import { bindUdp, type UdpSocket } from "./udp_socket.ts";
 import { loadUserKey, type UserKey } from "./user_key.ts";
@@ -19,6 +20,11 @@ import { loadUserKey, type UserKey } from "./user_key.ts";
 export interface Platform extends Environment {
   /** Returns the wall-clock time in milliseconds since the Unix epoch. It may jump. */
   readonly wallMs: () => number;
+  /**
+   * Calls `action` once the running callback has returned, and before the event loop runs a timer or
+   * handles I/O.
+   */
+  readonly atTurnEnd: (action: () => void) => void;
   /** Returns `count` random bytes for keys, nonces and unique IDs. */
   readonly randomBytes: (count: number) => Uint8Array;
   /**
@@ -44,6 +50,8 @@ export interface Platform extends Environment {
   readonly fileSystem: FileSystem;
   /** Returns the key for nodes on loopback that are given none. */
   readonly userKey: () => UserKey;
+  /** Returns the directory of the project to which this process belongs. */
+  readonly projectDirectory: () => string;
   /** Reports an error that has no caller or listener to receive it. */
   readonly warn: (error: Error) => void;
   /** Calls a synchronous action when the process exits, unless a signal or power failure ends it. */
@@ -54,6 +62,8 @@ export interface Platform extends Environment {
 export const NODE_PLATFORM: Platform = {
   ...REAL_TIME,
   wallMs: () => Date.now(),
+  // A microtask would run after every `await`, and an immediate only after other callbacks.
+  atTurnEnd: (action) => process.nextTick(action),
   randomBytes: (count) => randomBytes(count),
   bindUdp,
   bindTcp,
@@ -64,6 +74,7 @@ export const NODE_PLATFORM: Platform = {
   ).lookup,
   fileSystem: NODE_FILE_SYSTEM,
   userKey: loadUserKey,
+  projectDirectory,
   warn: emitWarning,
   onExit,
 };

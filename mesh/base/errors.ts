@@ -39,6 +39,21 @@ export class NoPeerError extends Error {
 }
 
 /**
+ * Thrown by `Mesh.close()` on a node without a directory if its peers have crashed or stalled before
+ * they had its writes. Emitted with the `error` event if the node loses data for another reason.
+ */
+export class HandoffError extends Error {
+  override readonly name = "HandoffError";
+  /** Stable identifier of this error. */
+  readonly code = "ERR_HANDOFF_FAILED";
+
+  /** @param cause A clause about the node or its writes. */
+  constructor(cause: string) {
+    super(`recent writes may be lost: the node has closed without \`dir\`, and ${cause}`);
+  }
+}
+
+/**
  * Emitted with the `nameConflict` event when a node leaves the mesh because another node has the
  * same ID.
  */

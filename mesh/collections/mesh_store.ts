@@ -132,6 +132,7 @@ export class MeshStore {
   readonly #unpublished: KeyTable<UnpublishedChange>;
   #lastPrefix = "";
   #lastSerial = 0;
+  #writtenSeq = 0;
   #isCleanupScheduled = false;
   #isClosed = false;
 
@@ -213,6 +214,11 @@ export class MeshStore {
   /** A name that is unique to this node and changes on every restart. */
   get writer(): string {
     return this.#replica.durable.writer;
+  }
+
+  /** The sequence number of the latest durable write, not counting the node's own bookkeeping. */
+  get writtenSeq(): number {
+    return this.#writtenSeq;
   }
 
   /** Returns a number that this {@linkcode writer} has not used before. */
@@ -406,11 +412,15 @@ export class MeshStore {
 
   /** Removes the roster entry of a process that will never offer a renewal again. */
   removeFromRoster(id: string): boolean {
-    return this.delete(ROSTER_PREFIX + id);
+    if (!this.#replica.delete(ROSTER_PREFIX + id)) return false;
+    this.#effects.onWrite();
+    this.#publish(this.#id, true);
+    return true;
   }
 
-  /** Rejects all further writes. Call it before closing the journal. */
+  /** Rejects all further writes. Call it while the journal still takes records. */
   close(): void {
+    if (this.#isClosed) return;
     this.#isClosed = true;
     if (this.#expiries.size > 0) this.#effects.checkpoint();
   }
@@ -603,6 +613,7 @@ export class MeshStore {
   }
 
   #afterWrite(): void {
+    this.#writtenSeq = this.#replica.durable.lastSeq;
     this.#effects.onWrite();
     this.#publish(this.#id, true);
   }

@@ -86,6 +86,8 @@ export class Diagnostics {
     // are expected and need no warning.
     const isRoutine = reason === "identity" || OUTAGE_REASONS.has(reason);
     this.#log(isRoutine ? "info" : "warn", "handshake_rejected", rejection, message);
+    // This node may have taken over the port of another project's node, or be meant to be its seed.
+    if (reason === "cluster" && rejection.detail !== undefined) this.#warnOnce(message);
   }
 
   onMemberChange(kind: MemberEventKind, { id, address }: Member): void {

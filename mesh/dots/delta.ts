@@ -131,42 +131,51 @@ export function copyDelta(delta: Delta): Delta {
   return delta.map((section) => ({ ...section, entries: section.entries.map(copyEntry) }));
 }
 
-/** Encodes a delta lazily. Always yields at least one page. */
-export function* encodeDelta(delta: Delta): Generator<Page, void> {
-  const page = new ByteWriter(
-    Math.min((1 + countEntries(delta)) * ENTRY_BYTES_TYPICAL, PAGE_BYTES),
-  );
-  const finishPage = (): Page => {
-    const bytes = page.finish();
-    page.clear();
-    return { bytes, isLast: false };
-  };
+/**
+ * Encodes a delta lazily. Always yields at least one page.
+ *
+ * @param scratch A buffer to encode into, which saves allocations. Each page is then a view of it,
+ *   which is valid only until the next one is requested.
+ */
+export function* encodeDelta(delta: Delta, scratch?: ByteWriter): Generator<Page, void> {
+  const page =
+    scratch?.clear() ??
+    new ByteWriter(Math.min((1 + countEntries(delta)) * ENTRY_BYTES_TYPICAL, PAGE_BYTES));
+  const finishPage = (isLast = false): Page => ({
+    bytes: scratch === undefined ? page.finish() : page.view(0),
+    isLast,
+  });
   for (const section of delta) {
-    if (page.length >= PAGE_BYTES) yield finishPage();
+    if (page.length >= PAGE_BYTES) {
+      yield finishPage();
+      page.clear();
+    }
     writeHeader(page, section);
     let node: string | undefined;
-    const breakSection = (): Page => {
-      page.number(END);
-      const finished = finishPage();
-      writeHeader(page, section);
-      node = undefined;
-      return finished;
-    };
     for (const [first, last] of section.removed) {
-      if (page.length >= PAGE_BYTES) yield breakSection();
+      if (page.length >= PAGE_BYTES) {
+        page.number(END);
+        yield finishPage();
+        writeHeader(page.clear(), section);
+      }
       page
         .number(REMOVED)
         .number(first)
         .number(last - first);
     }
     for (const entry of section.entries) {
-      if (page.length + entry.key.length + entry.value.length >= PAGE_BYTES) yield breakSection();
+      if (page.length + entry.key.length + entry.value.length >= PAGE_BYTES) {
+        page.number(END);
+        yield finishPage();
+        writeHeader(page.clear(), section);
+        node = undefined;
+      }
       if (entry.node !== node) page.number(NODE).text((node = entry.node));
       writeEntry(page, entry);
     }
     page.number(END);
   }
-  yield { bytes: page.finish(), isLast: true };
+  yield finishPage(true);
 }
 
 function writeHeader(page: ByteWriter, { writer, requires, seq }: DeltaSection): void {

@@ -75,7 +75,12 @@ export class DotStore {
   readonly #byWriter = new Map<string, WriterEntries>();
   readonly #heads = new Map<string, number>();
   readonly #pacer = new Pacer();
-  #uncommittedRemovals: Removals = new Map();
+  /** The local removals since the last commit or save. */
+  #recentRemovals: Removals = new Map();
+  /** The local removals that have been saved, but not committed. */
+  #savedRemovals: Removals = new Map();
+  /** The sequence number of the last local change that has been saved or committed. */
+  #savedSeq = 0;
   #uncommittedBytes = 0;
   #lastSeq = 0;
   #size = 0;
@@ -92,6 +97,11 @@ export class DotStore {
   /** Number of entries, including all siblings. */
   get size(): number {
     return this.#size;
+  }
+
+  /** The sequence number of the latest local change, which need not be committed. */
+  get lastSeq(): number {
+    return this.#lastSeq;
   }
 
   /** Approximate encoded size of the next commit. */
@@ -153,18 +163,32 @@ export class DotStore {
   commit(): Delta {
     const committedSeq = this.context.get(this.writer);
     if (this.#lastSeq === committedSeq) return [];
-    const removals = this.#uncommittedRemovals;
-    const writers = new Set([this.writer, ...this.#heads.keys(), ...removals.keys()]);
-    const delta = Array.from(writers, (writer): AppliedSection => {
-      const removed = mergeRanges(removals.get(writer) ?? []);
-      if (writer !== this.writer)
-        return { writer, requires: versionOf(this.#heads, writer), seq: 0, removed, entries: [] };
-      const entries = this.#entriesIn(writer, [committedSeq + 1, this.#lastSeq]);
-      return { writer, requires: committedSeq, seq: this.#lastSeq, removed, entries };
-    });
-    this.#uncommittedRemovals = new Map();
+    const delta = this.#localDelta(
+      committedSeq,
+      addRemovals(this.#recentRemovals, this.#savedRemovals),
+    );
+    this.#recentRemovals = new Map();
+    this.#savedRemovals = new Map();
+    this.#savedSeq = this.#lastSeq;
     this.#uncommittedBytes = 0;
     this.#advance(delta);
+    return delta;
+  }
+
+  /**
+   * Returns the local changes since the last commit or save, and leaves them in the next commit too.
+   * A journal can thus get every change at once, while peers get large commits. A replica that is
+   * restored from only some of the saves can merge the commit on top of them. If such a replica
+   * sends saved changes back, commit before merging them.
+   */
+  save(): Delta {
+    if (this.#lastSeq === this.#savedSeq) return [];
+    const delta = this.#localDelta(this.#savedSeq, this.#recentRemovals);
+    if (this.#recentRemovals.size > 0) {
+      addRemovals(this.#savedRemovals, this.#recentRemovals);
+      this.#recentRemovals = new Map();
+    }
+    this.#savedSeq = this.#lastSeq;
     return delta;
   }
 
@@ -228,6 +252,22 @@ export class DotStore {
     const entries = [...this.#byWriter.values()].flatMap((each) => each.within([1, Infinity]));
     for (const entry of entries) this.#remove(entry);
     return entries;
+  }
+
+  /** Returns the local changes after `requires`, which depend on everything that this replica has seen. */
+  #localDelta(requires: number, removals: Removals): AppliedSection[] {
+    const { writer } = this;
+    const seq = this.#lastSeq;
+    const entries = this.#entriesIn(writer, [requires + 1, seq]);
+    const delta = [{ writer, requires, seq, removed: removedOf(removals, writer), entries }];
+    const addOther = (other: string, head: number): void => {
+      const removed = removedOf(removals, other);
+      if (other !== writer)
+        delta.push({ writer: other, requires: head, seq: 0, removed, entries: [] });
+    };
+    for (const [other, head] of this.#heads) addOther(other, head);
+    for (const other of removals.keys()) if (!this.#heads.has(other)) addOther(other, 0);
+    return delta;
   }
 
   /** Filters out the entries and removals that this replica has already applied. */
@@ -332,14 +372,28 @@ export class DotStore {
   #unlinkLocally(entry: Entry): boolean {
     if (!this.#unlink(entry)) return false;
     const { writer, seq } = entry;
-    // Other replicas cannot have an uncommitted entry, so its removal need not be replicated.
     if (seq > this.context.get(writer)) this.#uncommittedBytes -= estimateBytes(entry);
-    else {
-      this.#uncommittedRemovals.getOrInsert(writer, []).push([seq, seq]);
+    // No other replica can have an entry that was never saved, so its removal need not be recorded.
+    if (writer !== this.writer || seq <= this.#savedSeq) {
+      this.#recentRemovals.getOrInsert(writer, []).push([seq, seq]);
       this.#uncommittedBytes += REMOVAL_BYTES;
     }
     return true;
   }
+}
+
+/** Adds the ranges of `source` to `target`, and returns `target`. */
+function addRemovals(target: Removals, source: Removals): Removals {
+  for (const [writer, ranges] of source) {
+    const all = target.getOrInsert(writer, []);
+    for (const range of ranges) all.push(range);
+  }
+  return target;
+}
+
+function removedOf(removals: Removals, writer: string): SeqRange[] {
+  const ranges = removals.get(writer);
+  return ranges === undefined ? [] : mergeRanges(ranges);
 }
 
 function estimateBytes({ key, value }: Entry): number {

@@ -23,8 +23,8 @@ import {
 export interface MeshOptions extends UdpOptions, MembershipOptions {
   /**
    * Directory in which to persist the state across restarts. Choose one that deployments do not
-   * replace. Writes survive `process.exit()` and uncaught exceptions. A signal without a handler or a
-   * power failure can lose those of about the last second, unless `flush()` has covered them.
+   * replace. A write survives any end of the process once its turn of the event loop is over. A power
+   * failure or a stalled disk can lose those of about the last second, unless `flush()` has covered them.
    *
    * @default none (in memory only)
    */

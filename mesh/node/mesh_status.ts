@@ -131,6 +131,7 @@ export interface MeshEvents {
   /**
    * Emitted when the journal cannot be written (with a system `code` such as `ENOSPC`), and with a
    * `MergeRuleConflictError` when nodes disagree about a map's merge rule. The node keeps running.
+   * A node that closes may also emit a `HandoffError`.
    * If there is no listener or logger, a process warning is issued instead.
    */
   readonly error: Error;

@@ -13,10 +13,10 @@
  *  set("k", v)
  *    │ the dot store gives the write a dot (writer, counter);
  *    │ get("k") returns v at once
+ *    ├──► journal, at the end of this turn
  *    ▼
  *  commit, in the next event loop turn (5 to 50 ms under load)
  *    │ recent writes become one delta
- *    ├──► journal
  *    └───────────── push(delta) ────────────► causal queue
  *                                               │ waits until b has every write
  *                                               │ that the delta depends on
@@ -31,7 +31,6 @@
  */
 import {
   copyDelta,
-  countEntries,
   type Delta,
   encodeDelta,
   type Page,
@@ -64,8 +63,9 @@ import { encodeRecords, ReplicaJournal, toRecords } from "./replica_journal.ts";
 import { SyncScheduler } from "./sync_scheduler.ts";
 
 /**
- * Journal backlog above which commits and merges wait for the disk. Values that are overwritten
- * locally during the wait never reach the journal, which helps the disk to catch up.
+ * Journal backlog above which commits and merges wait for the disk. If the disk has also stalled, so
+ * do local changes. Values that are overwritten during the wait then never reach the journal, which
+ * bounds its memory.
  */
 const DISK_BACKLOG_BYTES_MAX = 16 * 1024 * 1024;
 
@@ -87,6 +87,9 @@ const EXCHANGE_RETRY_MS = 100;
 /** The messages that an application is waiting for, on this node or on their sender. */
 const URGENT_KINDS = new Set<Header["kind"]>(["wait", "exchange", "exchangeReply"]);
 
+/** Number of the newest writers that a leaving node reports on. They fit in about one datagram. */
+const REPORTED_WRITERS_MAX = 64;
+
 const CLEANUP_INTERVAL_MS = 2000;
 
 /** Tombstones are dropped after this long without a change, when live peers no longer need them. */
@@ -99,6 +102,7 @@ type RollCallHeader = Extract<Header, { readonly caller: string }>;
 
 export interface ReplicatorOptions {
   readonly environment: Environment;
+  readonly atTurnEnd: (action: () => void) => void;
   readonly replica: MeshReplica;
   readonly journal: Journal | undefined;
   readonly membership: Membership;
@@ -118,6 +122,8 @@ export interface ReplicatorOptions {
   /** Set for a worker that shares its directory; see {@linkcode InitialSyncOptions}. */
   readonly mergeJournals: InitialSyncOptions["mergeJournals"];
   readonly onJoined: () => void;
+  /** Called when {@linkcode Replicator.seenByPeerSeq} has grown. */
+  readonly onSeenByPeer: () => void;
   readonly onBlocked: (isRefused: boolean, message: string) => void;
   readonly onJoinedFromDisk: (silentSeeds: readonly string[]) => void;
   readonly onDiskError: (error: Error) => void;
@@ -127,6 +133,12 @@ export class Replicator {
   readonly journal: ReplicaJournal | undefined;
   readonly initialSync: InitialSync;
   readonly antiEntropy: MeshAntiEntropy;
+  /** Whether this node has taken over data of another one, which may have been the only copy. */
+  holdsOthersData = false;
+  /** The latest local change that a peer has reported to have, as it does when it leaves. */
+  seenByPeerSeq = 0;
+  /** Number of times that a peer has advanced in downloading from this node. */
+  fetchCount = 0;
   readonly #options: ReplicatorOptions;
   readonly #replica: MeshReplica;
   readonly #partners: Partners;
@@ -235,21 +247,18 @@ export class Replicator {
 
   /** Schedules a commit. Call it after every local change. */
   commitSoon(): void {
+    this.journal?.writeSoon();
     this.#commitTimer.start();
   }
 
   /** Appends the local changes to the journal and pushes them to peers. */
   commit(): void {
     this.#commitTimer.cancel();
+    this.#save();
     const delta = this.#replica.commit();
     if (delta.length === 0) return;
-    // Without a journal, encode only as many pages as are pushed.
-    const pages = this.journal === undefined ? encodeDelta(delta) : [...encodeDelta(delta)];
-    this.journal?.setProvisional(!this.initialSync.isSynced);
-    if (!delta.every(isEphemeral))
-      this.journal?.append(recordsOf(delta, pages), countEntries(durablePart(delta)));
     this.antiEntropy.onLocalDigest(this.#replica.digest);
-    this.#broadcaster.broadcast(this.#options.membership.self.id, pages);
+    this.#broadcaster.broadcast(this.#options.membership.self.id, encodeDelta(delta));
   }
 
   /** Calls `onConfirmed` once a peer that is staying has stored all that this node has seen. */
@@ -274,13 +283,13 @@ export class Replicator {
   }
 
   /**
-   * Starts to write the committed changes to disk, without waiting for the next batch. A node without
+   * Starts to sync the committed changes, without waiting for the next batch. A node without
    * a journal asks its peers, because it does not know which of them have one.
    *
    * @param awaitedPeers The peers that the caller asks anyway, with {@linkcode whenApplied}.
    */
   startPersisting(awaitedPeers: readonly string[]): void {
-    if (this.journal !== undefined) return this.journal.writeBatch();
+    if (this.journal !== undefined) return this.journal.syncBatch();
     const others = this.#partners.livePeers.filter((id) => !awaitedPeers.includes(id));
     if (others.length === 0) return;
     const stopWaiting = this.whenApplied(() => {}, others);
@@ -331,6 +340,7 @@ export class Replicator {
 
   /** Merges another node's {@linkcode snapshot} before this node starts. */
   restore(snapshot: Delta): void {
+    this.holdsOthersData = snapshot.length > 0;
     Array.from(this.#merge(this.#options.membership.self.id, copyDelta(snapshot)));
   }
 
@@ -340,6 +350,7 @@ export class Replicator {
    */
   tryMerge(delta: Delta): boolean {
     const { durable } = this.#replica;
+    this.#commitIfEchoed(delta);
     if (!this.#queue.isBusy && durable.isNew(delta)) {
       const from = this.#options.membership.self.id;
       const run: Task["run"] = () => this.#merge(from, delta);
@@ -377,11 +388,19 @@ export class Replicator {
     this.#scheduler.remove(id);
   }
 
+  /** Tells peers which of their writes this leaving node has; see final_handoff.ts. */
+  reportHoldings(peers: readonly string[] = this.#partners.reachablePeers): void {
+    const { context, heads } = this.#replica.durable;
+    if (heads.size === 0) return;
+    const newest = [...context.versions].slice(-REPORTED_WRITERS_MAX);
+    this.#sendContext(peers, { kind: "headsReply" }, new Map([...newest, ...heads]));
+  }
+
   /** Commits the remaining local changes and discards unprocessed messages. */
   stop(): void {
     this.commit();
-    // The journal closes after the transport, and the process may be killed before then.
-    this.journal?.writeBatch();
+    // The journal closes after the transport, and the power may fail before then.
+    this.journal?.syncBatch();
     this.#queue.clear();
   }
 
@@ -393,6 +412,20 @@ export class Replicator {
     return this.#diskBytes > DISK_BACKLOG_BYTES_MAX;
   }
 
+  /** Appends the local changes that the journal does not have yet. */
+  #save(): void {
+    if (this.journal === undefined) return;
+    const delta = this.#replica.durable.save();
+    if (delta.length === 0) return;
+    this.journal.setProvisional(!this.initialSync.isSynced);
+    this.journal.append(delta);
+  }
+
+  /** A process that has read this node's journal can send back changes that are not committed yet. */
+  #commitIfEchoed(delta: Delta): void {
+    if (this.journal !== undefined && this.#replica.isForged(delta)) this.commit();
+  }
+
   #createChannel(): Channel {
     const { environment, membership, observers, send } = this.#options;
     return new Channel(membership.self.id, environment, {
@@ -400,6 +433,7 @@ export class Replicator {
       onSent: (message, to) => observers.sent(message, to, carriesData(message.header)),
       onMessage: (message) => {
         observers.received(message, carriesData(message.header));
+        this.#commitIfEchoed(message.delta);
         if (!this.#replica.isForged(message.delta)) this.#onMessage(message);
       },
       onInterrupted: (from, prefix) => {
@@ -407,7 +441,10 @@ export class Replicator {
         this.initialSync.onInterrupted(from);
       },
       onPushPage: (from) => this.#barrier.onActivity(from),
-      onFetch: (from) => this.#broadcaster.windowOf(from)?.onProgress(),
+      onFetch: (from) => {
+        this.fetchCount += 1;
+        this.#broadcaster.windowOf(from)?.onProgress();
+      },
     });
   }
 
@@ -419,7 +456,12 @@ export class Replicator {
       const peers = isRetry
         ? this.#partners.sample(CONFIRM_FANOUT, environment.random, stayingPeers)
         : stayingPeers.slice(0, CONFIRM_FANOUT);
-      this.#sendContext(peers, { kind: "confirm", requestId }, target);
+      // Peers that are leaving do not confirm, but tell a node that is leaving too what they have.
+      const isEnding = peers.length === 0 && this.#options.membership.self.isLeaving;
+      const recipients = isEnding
+        ? this.#partners.sample(CONFIRM_FANOUT, environment.random)
+        : peers;
+      this.#sendContext(recipients, { kind: "confirm", requestId }, target);
     });
   }
 
@@ -452,6 +494,10 @@ export class Replicator {
 
   #createJournal(journal: Journal): ReplicaJournal {
     return new ReplicaJournal(journal, this.#options.environment, {
+      atTurnEnd: this.#options.atTurnEnd,
+      save: () => {
+        if (!(this.#isDiskBehind && this.journal!.isStalled)) this.#save();
+      },
       isMerging: () => this.#queue.isBusy,
       entryCount: () => this.#replica.durable.size,
       snapshot: () => this.snapshot(),
@@ -495,6 +541,7 @@ export class Replicator {
       case "heads":
         return this.#sendContext([from], { kind: "headsReply" }, this.#replica.allHeads);
       case "headsReply":
+        this.#noteSeenByPeer(delta);
         // The reply depends on the peer's heads. If this node has not seen them, the message stays
         // in the queue, and gap repair pulls the missing changes. It needs no other handling.
         return this.#enqueue(message, delta, () => {});
@@ -540,6 +587,13 @@ export class Replicator {
     yield* this.#merge(root, delta, pages);
     if (!isDownload && root !== this.#options.membership.self.id)
       this.#broadcaster.broadcast(root, pages);
+  }
+
+  #noteSeenByPeer(context: Delta): void {
+    const seq = requiredContext(context).get(this.#replica.durable.writer) ?? 0;
+    if (seq <= this.seenByPeerSeq) return;
+    this.seenByPeerSeq = seq;
+    this.#options.onSeenByPeer();
   }
 
   #onCheckpoint(message: ReplicationMessage, offset: number): void {
@@ -602,8 +656,12 @@ export class Replicator {
     const reply = (): void => {
       // This node's copy is about to disappear, so tell the requester to rely on another peer. If
       // the node begins to leave only after this reply, its own drain covers the requester's data.
-      if (membership.self.isLeaving) membership.announceTo(from);
-      else this.#channel.send([from], { kind: "confirmReply", requestId });
+      if (membership.self.isLeaving) {
+        membership.announceTo(from);
+        return this.reportHoldings([from]);
+      }
+      this.holdsOthersData = true;
+      this.#channel.send([from], { kind: "confirmReply", requestId });
     };
     if (this.journal === undefined) return reply();
     if (this.#confirmingCount === CONFIRMING_MAX) return;
@@ -617,7 +675,7 @@ export class Replicator {
 
   #onWait({ from, delta }: ReplicationMessage, requestId: number): void {
     // A caller waits for these changes, and the requester may have no disk of its own.
-    this.journal?.writeBatch();
+    this.journal?.syncBatch();
     // This node ignores the requester's ephemeral entries until it lists the requester as alive.
     // The requester retries, so it is enough not to reply.
     if (this.#replica.hasApplied(delta))

@@ -63,6 +63,10 @@ export interface MeshTransport extends Transport {
    * @default false
    */
   readonly isReliable?: boolean;
+  /** Whether `close()` would wait for acknowledgments. @default false */
+  readonly isBusy?: boolean;
+  /** A count of the bytes that peers have acknowledged, which shows that a slow transfer goes on. */
+  readonly deliveredBytes?: number;
   /** IDs of the peers with which `bulk` messages are currently exchanged over TCP. */
   readonly tcpPeers?: readonly string[];
   /** The reason why the transport could not open its TCP port. */
@@ -132,7 +136,11 @@ export interface UdpOptions {
    * @default true
    */
   readonly tcp?: boolean;
-  /** Cluster name. Nodes with different names refuse to connect. @default "hearsay" */
+  /**
+   * Cluster name. Nodes with different names refuse to connect.
+   *
+   * @default "hearsay", or with the user's key, a name that stands for the project's directory
+   */
   readonly cluster?: string;
   /**
    * Logger for seed and membership changes, refused handshakes and disk errors.

@@ -136,8 +136,11 @@ test("writable() rejects when it is aborted or the mesh closes", () =>
     exceedHighWaterMark(a);
     const controller = new AbortController();
     const results = Promise.allSettled([a.writable({ signal: controller.signal }), a.writable()]);
+    // An aborted drain keeps close() from waiting until the peer is declared dead.
+    const drained = a.drain({ signal: controller.signal }).catch(() => {});
     await sim.sleep(10);
     controller.abort("aborted");
+    await drained;
     await a.close();
     expect(await results).toMatchObject([
       { reason: "aborted" },

@@ -140,6 +140,11 @@ test.each([100, 200, 400])(
         const queue = new Bottleneck(sim, datagramsPerSecond, 1000);
         fill(a, 5000, 1000);
         await sim.sleep(1000);
+        // Give up on the writes, for which close() would otherwise wait.
+        const controller = new AbortController();
+        const drained = a.drain({ signal: controller.signal }).catch(() => {});
+        controller.abort();
+        await drained;
         await a.close();
         await sim.sleep(queue.queueMs + 100);
         expect(b.status().keyCount).toBeLessThan(5000);

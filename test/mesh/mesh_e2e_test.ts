@@ -219,6 +219,8 @@ test("a node with a duplicate ID emits 'nameConflict' even if it joins through a
   first.set("x", 1);
   await vi.waitFor(() => expect(other.get("x")).toBe(1), WAIT_OPTIONS);
   expect(onConflict).not.toHaveBeenCalled();
+  // Close it before `other`, which may still believe that "a" has left, and so not say goodbye to it.
+  await first.close();
 });
 
 test("close() is idempotent and causes a pending joined() call to reject", async () => {

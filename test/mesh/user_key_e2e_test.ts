@@ -11,6 +11,9 @@ import { runMeshProgram } from "../support/mesh_program.ts";
 import { REQUIRES_POSIX } from "../support/requirements.ts";
 import { openScores } from "../support/scores_cluster.ts";
 
+/** The programs of these tests are projects of their own. */
+const cluster = "users";
+
 /** Makes this process act as a new user, and returns the path of that user's key. */
 function becomeNewUser(): string {
   const directory = tempDirectory();
@@ -22,15 +25,15 @@ function becomeNewUser(): string {
 function joinUntilWarned(seed: Mesh, options: MeshOptions = {}): string {
   return `
     process.on("warning", () => setImmediate(process.exit));
-    const mesh = await Mesh.open(${JSON.stringify({ peers: [seed.status().address], ...options })});
+    const mesh = await Mesh.open(${JSON.stringify({ cluster, peers: [seed.status().address], ...options })});
     await mesh.joined();
     console.log(mesh.get("session"));
-    process.exit();`;
+    await mesh.close();`;
 }
 
 test("only the same user can join a mesh without keys, and others are told why", async () => {
   becomeNewUser();
-  await using seed = await Mesh.open();
+  await using seed = await Mesh.open({ cluster });
   seed.set("session", "admin");
   expect(await runMeshProgram(joinUntilWarned(seed))).toMatchObject({ stdout: "admin\n" });
   const path = becomeNewUser();
@@ -49,15 +52,16 @@ test("only the same user can join a mesh without keys, and others are told why",
 
 test("another user can join with a copy of the key file", async () => {
   const path = becomeNewUser();
-  await using seed = await Mesh.open();
+  await using seed = await Mesh.open({ cluster });
   seed.set("color", "blue");
   becomeNewUser();
   const get = ["mesh", "get", "color", "--peers", seed.status().address, "--timeout", "1s"];
-  expect(await hearsay(get)).toMatchObject({
+  expect(await hearsay([...get, "--cluster", cluster])).toMatchObject({
     code: 1,
     stderr: expect.stringContaining("--key-file"),
   });
   await using guest = await Mesh.open({
+    cluster,
     peers: [seed.status().address],
     keys: [readFileSync(path, "utf8")],
   });
@@ -76,7 +80,7 @@ test("a scores node refuses the node of another user", async () => {
 
 test("insecure nodes of different users join, and create no key", async () => {
   const path = becomeNewUser();
-  await using seed = await Mesh.open({ insecure: true });
+  await using seed = await Mesh.open({ cluster, insecure: true });
   seed.set("session", "admin");
   expect(readdirSync(dirname(dirname(path)))).toEqual([]);
   becomeNewUser();
@@ -104,10 +108,10 @@ test("processes that start together agree on one private file", REQUIRES_POSIX, 
 
 test("where no key can be stored, a process's nodes join, and a refusal names the cause", async () => {
   becomeNewUser();
-  await using stranger = await Mesh.open();
+  await using stranger = await Mesh.open({ cluster });
   writeFileSync(dirname(becomeNewUser()), "This file is in the way of the directory.");
-  await using first = await Mesh.open();
-  await using second = await Mesh.open({ peers: [first.status().address] });
+  await using first = await Mesh.open({ cluster });
+  await using second = await Mesh.open({ cluster, peers: [first.status().address] });
   await second.joined();
   const otherProcess = runMeshProgram(joinUntilWarned(first));
   await expect(second.join([stranger.status().address])).rejects.toThrow(

@@ -14,9 +14,9 @@ import {
 } from "./scenarios.ts";
 
 /** Opens a node on which all three methods have to wait, because its only peer is unreachable. */
-async function openBlocked(sim: MeshSimulation): Promise<Mesh> {
+async function openBlocked(sim: MeshSimulation, options = {}): Promise<Mesh> {
   await sim.open("peer");
-  const mesh = await sim.open("a", { seeds: ["peer", "dead"] });
+  const mesh = await sim.open("a", { seeds: ["peer", "dead"], ...options });
   await sim.until(() => mesh.status().alive === 1);
   sim.partition(["a"]);
   mesh.set("x", 1);
@@ -46,8 +46,9 @@ describe.each(["joined", "flush", "drain"] as const)("%s()", (method) => {
 
   test("rejects with MeshClosedError during and after close()", () =>
     simulateMesh(async (sim) => {
-      const mesh = await openBlocked(sim);
-      sim.cluster.after(100, () => void mesh.close());
+      // The calls go on during the handoff, so they must outlast it.
+      const mesh = await openBlocked(sim, { peerTimeoutMs: 60_000, seedTimeoutMs: 60_000 });
+      sim.cluster.after(100, () => void mesh.close().catch(() => {}));
       await expect(mesh[method]()).rejects.toThrow(MeshClosedError);
       await expect(mesh[method]()).rejects.toThrow(MeshClosedError);
     }));

@@ -68,14 +68,16 @@ export class SimulatedProcess {
       nowMs: () => originMs + this.#loop.nowMs(),
       wallMs: () => Math.floor(START_WALL_MS + host.clockSkewMs + nowMs()),
       after: (delayMs, action) => this.#startTimer(delayMs, action),
+      atTurnEnd: (action) => queueMicrotask(() => this.hasExited || action()),
       random,
       randomBytes: (count) => new Uint8Array(count).map(() => randomBelow(random, 256)),
       bindUdp: (ip, port) => this.#bindUdp(ip, port),
       bindTcp: (ip, port) => this.#bindTcp(ip, port),
       lookup: (hostname) => this.#lookup(hostname),
       fileSystem: host.disk.fileSystem,
-      // All hosts have the same user.
+      // All hosts have the same user and project.
       userKey: () => ({ kind: "stored", secret: "0".repeat(64), path: "mesh.key" }),
+      projectDirectory: () => "/project",
       warn: (error) => {
         this.warnings.push(error);
         warnings.push(error);

@@ -26,7 +26,7 @@ import {
 } from "./address_records.ts";
 import { Endpoint, type PeerInfo } from "./endpoint.ts";
 import { GENERATION_BYTES_MAX } from "./hello.ts";
-import { initialKeys } from "./initial_keys.ts";
+import { type InitialKeys, initialKeys } from "./initial_keys.ts";
 import { type ClusterSecret, Keyring } from "./keyring.ts";
 import type { TransportStats } from "./stats.ts";
 import type { Link } from "./link.ts";
@@ -94,7 +94,11 @@ export interface DatagramTransportOptions {
    * @default on loopback, a random key in the user's configuration directory
    */
   readonly keys?: readonly ClusterSecret[];
-  /** Cluster name. Nodes with different names refuse to connect. @default "hearsay" */
+  /**
+   * Cluster name. Nodes with different names refuse to connect.
+   *
+   * @default "hearsay", or with the user's key, a name that stands for the project's directory
+   */
   readonly cluster?: string;
   /** Without `keys`, turns off encryption and lets anyone connect, on any address. @default false */
   readonly insecure?: boolean;
@@ -130,7 +134,7 @@ export class DatagramTransport implements Transport {
   readonly keyring: Keyring;
   /** Always true, because lost datagrams are retransmitted. */
   readonly isReliable: boolean = true;
-  readonly #keyNote: string | undefined;
+  readonly #notes: InitialKeys["notes"];
   readonly #platform: Platform;
   readonly #carrier: DatagramMedium;
   readonly #medium: Transport;
@@ -164,15 +168,15 @@ export class DatagramTransport implements Transport {
       throw new InvalidValueError(
         `generation must be at most ${GENERATION_BYTES_MAX} bytes, got ${generationBytes}`,
       );
-    const { keys, note } = initialKeys(options, carrier, platform);
+    const { keys, cluster, notes } = initialKeys(options, carrier, platform);
     this.keyring = new Keyring(keys);
-    this.#keyNote = note;
+    this.#notes = notes;
     this.#carrier = carrier;
     this.#medium = through?.(carrier) ?? carrier;
     this.#endpoint = new Endpoint({
       self: this.self,
       generation: this.generation,
-      cluster: options.cluster,
+      cluster,
       get ownAddresses() {
         return [carrier.address, ...(carrier.aliases ?? [])];
       },
@@ -213,6 +217,16 @@ export class DatagramTransport implements Transport {
   /** IDs of the peers with which bulk messages are currently exchanged over TCP. */
   get tcpPeers(): readonly string[] {
     return this.#endpoint.streamPeers;
+  }
+
+  /** Whether a datagram to a responsive peer is unacknowledged, so that `close()` would wait. */
+  get isBusy(): boolean {
+    return this.#endpoint.isBusy;
+  }
+
+  /** Total size of the data that the current peers have acknowledged, apart from that sent over TCP. */
+  get deliveredBytes(): number {
+    return this.#endpoint.deliveredBytes;
   }
 
   /** The reason why the TCP port could not be opened, in which case only datagrams are used. */
@@ -359,8 +373,7 @@ export class DatagramTransport implements Transport {
 
   /** Notifies the listeners added with {@linkcode onRejected}. */
   protected reportRejection(rejection: Rejection): void {
-    const isAboutKeys = rejection.reason === "key" || rejection.reason === "encryption";
-    const detail = isAboutKeys ? this.#keyNote : undefined;
+    const detail = this.#notes[rejection.reason];
     for (const listener of this.#rejectionListeners)
       listener(detail === undefined ? rejection : { ...rejection, detail });
   }

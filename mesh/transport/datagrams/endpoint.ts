@@ -209,6 +209,11 @@ export class Endpoint {
     return [...this.#peers.values()].some(({ link }) => link.isBusy);
   }
 
+  /** Total size of the segments that the current peers have acknowledged. */
+  get deliveredBytes(): number {
+    return this.#peers.values().reduce((sum, { link }) => sum + link.outgoing.deliveredBytes, 0);
+  }
+
   /** The round-trip time to the most distant peer in milliseconds, or 0 if none is known. */
   get roundTripMs(): number {
     return Math.max(

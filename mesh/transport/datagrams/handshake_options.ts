@@ -9,7 +9,7 @@ import type { RetryOptions } from "./round_trip.ts";
 import type { Keyring } from "./keyring.ts";
 import type { Rejection } from "./rejection.ts";
 
-/** The cluster name of a node whose `cluster` option is not set. */
+/** The cluster name of a node whose `cluster` option is not set, unless it uses the user's key. */
 export const DEFAULT_CLUSTER = "hearsay";
 
 export interface HandshakeOptions {

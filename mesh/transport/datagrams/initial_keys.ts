@@ -1,16 +1,29 @@
 /**
  * Decides which keys a transport starts with: the given ones, none, or the user's key.
  *
+ * All programs of a user share that key, so it does not show that two nodes belong together. With it,
+ * the default cluster name therefore stands for the project, and two projects refuse each other.
+ *
  * @module
  */
+import { createHash } from "node:crypto";
+import { basename } from "node:path";
 import type { Platform } from "../../../lib/platform/platform.ts";
 import { UserError } from "../../../lib/platform/user_error.ts";
 import { bytesOf, type ClusterSecret } from "./keyring.ts";
+import type { RejectionReason } from "./rejection.ts";
 
 export interface InitialKeys {
   readonly keys: readonly ClusterSecret[];
-  /** Explains the user's key to someone whose node is refused because of it. */
-  readonly note?: string;
+  readonly cluster: string | undefined;
+  /** Explains the defaults to someone whose node is refused because of them. */
+  readonly notes: Readonly<Partial<Record<RejectionReason, string>>>;
+}
+
+interface KeyOptions {
+  readonly keys?: readonly ClusterSecret[];
+  readonly insecure?: boolean;
+  readonly cluster?: string;
 }
 
 /** The latest user key. Stretching it takes tens of milliseconds, so a process does that once. */
@@ -18,11 +31,11 @@ let stretched: { readonly secret: string; readonly bytes: Uint8Array } | undefin
 
 /** @throws KeyRequiredError if the user's key is needed, but cannot protect the node. */
 export function initialKeys(
-  { keys = [], insecure = false }: { keys?: readonly ClusterSecret[]; insecure?: boolean },
+  { keys = [], insecure = false, cluster }: KeyOptions,
   { address, isLocal }: { readonly address: string; readonly isLocal: boolean },
   platform: Platform,
 ): InitialKeys {
-  if (keys.length > 0 || insecure) return { keys };
+  if (keys.length > 0 || insecure) return { keys, cluster, notes: {} };
   if (!isLocal)
     throw new KeyRequiredError(
       `cannot listen on non-loopback address ${address} without encryption: set a cluster key or pass "insecure: true"`,
@@ -38,7 +51,18 @@ export function initialKeys(
     key.kind === "stored"
       ? `without \`keys\`, this node uses the key in ${key.path}, which other users and hearsay 0.1 do not have`
       : `without \`keys\`, this node uses a key that no other process has, because it cannot use the user's key file: ${key.problem}`;
-  return { keys: [stretched.bytes], note };
+  const shared = { keys: [stretched.bytes], cluster, notes: { key: note, encryption: note } };
+  if (cluster !== undefined) return shared;
+  const project = platform.projectDirectory();
+  const name = clusterNameOf(project);
+  const clusterNote = `this node belongs to the project in ${project}, so its cluster name is "${name}"; to join a node of another project on purpose, give both the same \`cluster\``;
+  return { ...shared, cluster: name, notes: { ...shared.notes, cluster: clusterNote } };
+}
+
+/** Includes a hash of the whole path, because names such as "server" are common. */
+function clusterNameOf(project: string): string {
+  const hash = createHash("sha256").update(project).digest("hex").slice(0, 12);
+  return `${basename(project).replaceAll(/\W+/g, "_")}-${hash}`;
 }
 
 /**

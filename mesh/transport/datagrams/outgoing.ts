@@ -41,6 +41,8 @@ interface SentSegment {
 }
 
 export class Outgoing {
+  /** Total size of the segments that the peer has acknowledged. */
+  deliveredBytes = 0;
   readonly #queue: SendQueue;
   readonly #roundTrip: RoundTripEstimator;
   readonly #congestion: CongestionControl;
@@ -217,6 +219,7 @@ export class Outgoing {
   #acknowledge(sent: SentSegment, nowMs: number): boolean {
     const { seq, transmission, isRetransmitted } = sent;
     this.#unacknowledged.delete(seq);
+    this.deliveredBytes += sent.segment.content.length;
     if (this.#inFlight.delete(sent)) this.#congestion.onDelivered(transmission, nowMs);
     const isForEarlierCopy =
       isRetransmitted && nowMs - transmission.sentAtMs < this.#roundTrip.minimumMs;

@@ -307,6 +307,7 @@ test("a write succeeds and is reported if a server does not confirm it in time",
   b.partition("all");
   expect((await fetch(url, { redirect: "manual" })).status).toBe(302);
   expect(onUnconfirmed.mock.calls).toEqual([[["b"]]]);
+  b.partition([]);
 });
 
 test("a store whose mesh has not joined fails instead of reporting that there is no session", async () => {

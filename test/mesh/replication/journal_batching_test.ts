@@ -5,7 +5,8 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { SimulatedFile } from "../../../workbench/cluster/simulated_file.ts";
 import { MeshRateLimitStore } from "../../../mesh/adapters/express_rate_limit.ts";
 import { MeshSessionStore } from "../../../mesh/adapters/express_session.ts";
-import type { Mesh } from "../../../mesh/mod.ts";
+import type { OpenFile } from "../../../lib/platform/file_system.ts";
+import { Mesh } from "../../../mesh/mod.ts";
 import { type MeshSimulation, simulateMesh } from "../../support/simulated_mesh.ts";
 import { DIR, fill, isPendingAfter } from "../scenarios.ts";
 
@@ -42,7 +43,10 @@ test("50 page views per second sync each journal about twice per second", () =>
     expect(sync.mock.calls.length / meshes.length / 10).toBeLessThan(3);
   }));
 
-test.each(["kill", "powerCut"] as const)("%s loses at most a second of changes", async (crash) => {
+test.each([
+  ["kill", "nothing", 20],
+  ["powerCut", "at most a second of changes", 1000 + WRITE_MS - 1],
+] as const)("%s loses %s", async (crash, _, lostMsMax) => {
   for (let durationMs = 2000; durationMs < 3200; durationMs += 100)
     await simulateMesh(async (sim) => {
       const meshes = await sim.openAll(["a", "b"], { dir: DIR });
@@ -54,10 +58,48 @@ test.each(["kill", "powerCut"] as const)("%s loses at most a second of changes",
       for (const { id } of meshes) sim[crash](id);
       for (const { id } of meshes) {
         const restarted = await sim.open(id, { dir: DIR });
-        expect(restarted.get("elapsedMs")).toBeGreaterThan(durationMs - 1000 - WRITE_MS);
+        expect(restarted.get("elapsedMs")).toBeGreaterThanOrEqual(durationMs - lostMsMax);
       }
     });
 });
+
+test("a slow disk blocks a tenth of the time, and gets every turn's writes again once it is fast", () =>
+  simulateMesh(async (sim) => {
+    const { platform } = sim.host("a").spawn();
+    let writeMs = 200;
+    let blockedMs = 0;
+    const slowDown = (file: OpenFile): OpenFile => {
+      const write: OpenFile["blocking"]["write"] = (...args) => {
+        blockedMs += writeMs;
+        file.blocking.write(...args);
+      };
+      return { ...file, blocking: { ...file.blocking, write } };
+    };
+    const create = (path: string) => platform.fileSystem.create(path).then(slowDown);
+    const nowMs = (): number => platform.nowMs() + blockedMs;
+    const fileSystem = { ...platform.fileSystem, create };
+    const mesh = await Mesh.open({
+      dir: DIR,
+      bind: sim.address("a"),
+      insecure: true,
+      platform: { ...platform, nowMs, fileSystem },
+    });
+    const writeFor = async (durationMs: number): Promise<void> => {
+      for (const endMs = nowMs() + durationMs; nowMs() < endMs;) {
+        mesh.counter("writes").add(1);
+        await sim.sleep(50);
+      }
+    };
+    await writeFor(30_000);
+    expect(blockedMs).toBeGreaterThan(2000);
+    expect(blockedMs).toBeLessThan(3000 + 250 + writeMs);
+    writeMs = 0;
+    await writeFor(2520);
+    const disk = sim.host("b").disk;
+    disk.restore(sim.host("a").disk.copy());
+    const copy = await sim.open("b", { dir: DIR });
+    expect(copy.counter("writes").value).toBe(mesh.counter("writes").value);
+  }));
 
 test("a batch is written although no further change follows it", () =>
   simulateMesh(async (sim) => {

@@ -16,6 +16,7 @@ import { parseEnv } from "node:util";
 import v8 from "node:v8";
 import vm from "node:vm";
 import workerThreads from "node:worker_threads";
+import { SIMULATED_PROJECT } from "../../../lib/platform/project.ts";
 import { systemPath } from "../../cluster/simulated_directories.ts";
 import { currentProcess, type ProgramProcess, outside, type Patches } from "./context.ts";
 import { brokenPipe } from "./pipes.ts";
@@ -40,6 +41,8 @@ function patchIdentity(patches: Patches): void {
   patches.localize(process, "pid", ({ pid }) => pid);
   const { ppid } = process;
   patches.define(process, "ppid", { get: () => currentProcess()?.ppid ?? ppid });
+  // A mesh without keys would search the real disk, and its messages would depend on the path.
+  patches.define(process, SIMULATED_PROJECT, { get: () => currentProcess() && "/project" });
   patches.route(os, "tmpdir", () => process.env["TMPDIR"] ?? "/tmp");
   patches.route(os, "homedir", () => process.env["HOME"] ?? "/root");
   // The simulated disk has no permissions, so the mask has no effect.

@@ -125,6 +125,7 @@ export class ClusterState {
       yield { replica, action: `${command.kind} ${command.key}`, run };
     }
     yield { replica, action: "commit", run: () => state.commit() };
+    yield { replica, action: "save", run: () => state.save() };
     for (const size of TRIM_SIZES)
       yield { replica, action: "collect", run: () => state.collect(size) };
   }

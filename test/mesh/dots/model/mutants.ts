@@ -8,6 +8,13 @@ import { inFile, type Mutant } from "../../../simulation/mutants/mutant.ts";
 export const MUTANTS: readonly Mutant[] = [
   ...inFile("mesh/dots/dot_store.ts", [
     {
+      name: "resurrect-saved-entry",
+      description:
+        "The removal of an entry that is in the journal, but not committed, is not recorded.",
+      find: "writer !== this.writer || seq <= this.#savedSeq",
+      replace: "seq <= this.context.get(writer)",
+    },
+    {
       name: "loss-gap-in-context",
       description: "A delta is merged although the previous one is missing.",
       find: "requires <= this.context.get(writer)",
@@ -22,8 +29,8 @@ export const MUTANTS: readonly Mutant[] = [
     {
       name: "loss-coalesced-writes",
       description: "A commit contains only the last of its writes.",
-      find: "[committedSeq + 1, this.#lastSeq]",
-      replace: "[this.#lastSeq, this.#lastSeq]",
+      find: "this.#entriesIn(writer, [requires + 1, seq]);\n    const delta",
+      replace: "this.#entriesIn(writer, [seq, seq]);\n    const delta",
     },
     {
       name: "resurrection-seen-entry",
@@ -46,7 +53,7 @@ export const MUTANTS: readonly Mutant[] = [
     {
       name: "causality-missing-dependency",
       description: "A commit does not depend on other writers.",
-      find: "requires: versionOf(this.#heads, writer)",
+      find: "requires: head",
       replace: "requires: 0",
     },
     {

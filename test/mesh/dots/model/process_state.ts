@@ -112,6 +112,17 @@ export class ProcessState {
     });
   }
 
+  /** Appends the uncommitted operations to the journal, as the end of a turn does. */
+  save(): ProcessState {
+    if (this.history.isCommitted) return this;
+    return this.#cached("save", () => {
+      const delta = this.rebuild().save();
+      if (delta.length === 0) return this;
+      const journal = [...this.history.journal, this.#message(delta)];
+      return this.#after((replica) => replica.save(), { journal });
+    });
+  }
+
   /** Drops all tombstones, or with a positive `size` only the older ones. */
   collect(size: number): ProcessState {
     if (this.tombstoneCount === 0) return this;
@@ -125,7 +136,11 @@ export class ProcessState {
   /** Merges a message if the store accepts it. A duplicate is merged too and must have no effect. */
   receive(message: Message): ProcessState {
     return this.#cached(message, () => {
-      if (!this.rebuild().canMerge(message.delta)) return this;
+      const store = this.rebuild();
+      // Like the replicator, commit first if a copy of the journal has returned saved changes.
+      const isEcho = store.isNew(message.delta.filter(({ writer }) => writer === store.writer));
+      if (isEcho && !this.history.isCommitted) return this.commit().receive(message);
+      if (!store.canMerge(message.delta)) return this;
       const seen = new Set([...this.history.seen, ...message.seen]);
       const journal = [...this.history.journal, message];
       const next = this.#after((replica) => replica.merge(message.delta), { seen, journal });
