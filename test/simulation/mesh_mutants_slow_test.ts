@@ -13,7 +13,12 @@ import { MESH_MUTANTS } from "./mutants/mesh.ts";
 import { applyEdit, editsOf } from "./mutants/mutant.ts";
 
 /** Mutants that most seeds catch. */
-const CHEAP = new Set(["context-claims-unseen-dots", "udp-port-zero", "returned-bytes-shared"]);
+const CHEAP = new Set([
+  "context-claims-unseen-dots",
+  "udp-port-zero",
+  "returned-bytes-shared",
+  "journal-buffers-in-memory",
+]);
 
 test.each(MESH_MUTANTS)("$name applies to the current source", (mutant) => {
   for (const edit of editsOf(mutant)) {

@@ -113,7 +113,8 @@ export class DeployedNode<App> {
 
   powerCut(): void {
     this.host.powerCut();
-    this.#exit("power-cut");
+    if (this.hasProcess) this.#exit("power-cut");
+    else this.#options.emit({ kind: "power-lost" });
   }
 
   retire(): void {

@@ -22,6 +22,7 @@ const DESCRIPTIONS = {
   "disk-filled": "runs out of disk space",
   "disk-freed": "has disk space again",
   "backed-up": "is backed up",
+  "power-lost": "loses power while it is down",
   "bit-flipped": "has a bit flipped on its disk",
   "disk-discarded": "sets its corrupt directory aside",
 };

@@ -52,6 +52,8 @@ export type ExitCause = "closed" | "killed" | "power-cut" | "open-failed";
 export type NodeChange =
   /** The process ended, and its memory is gone. Its pending promises never settle. */
   | { readonly kind: "exited"; readonly cause: ExitCause }
+  /** The machine lost power while the node was down. */
+  | { readonly kind: "power-lost" }
   /** The node is down and never returns. Only its backup can still be restored elsewhere. */
   | { readonly kind: "retired" }
   | { readonly kind: "paused" | "suspended" | "resumed" }

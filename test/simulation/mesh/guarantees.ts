@@ -11,6 +11,10 @@
 export type Guarantee =
   /** Flushed writes and deletes survive unless a copy that `flush()` relied on was destroyed. */
   | "flush_durability"
+  /** With a directory, a kill loses nothing that the process had seen in an earlier turn. */
+  | "kill_durability"
+  /** Without a directory, `close()` leaves the node's writes on a peer, or reports that it could not. */
+  | "close_handoff"
   /** `drain()` reports a handoff to a staying peer, and gives up only if no such peer is live. */
   | "drain_handoff"
   /** `replicated()` confirms only peers that have the writes, and gives up only on reported ones. */

@@ -8,6 +8,7 @@ import { robotName } from "../../../lib/ids.ts";
 import { mergeVersions, type VersionVector, versionOf } from "../../../lib/version_vector.ts";
 import {
   type DrainResult,
+  HandoffError,
   MergeRuleConflictError,
   MeshClosedError,
   NoPeerError,
@@ -22,6 +23,7 @@ import { DurabilityLedger } from "./durability.ts";
 import { ExpiringKey, EXPIRY_RULES } from "./expiry_model.ts";
 import { findMissing, History } from "./history.ts";
 import { checkJoin, type Join } from "./join_rule.ts";
+import { KillSurvival } from "./kill_survival.ts";
 
 /** The waiting methods that a node may call at any time. After `drain()`, it has to close. */
 export const WAIT_METHODS = ["flush", "joined", "writable", "replicated"] as const;
@@ -46,6 +48,7 @@ export class MeshOracle {
   );
   readonly #context: WorkloadContext<MeshClient>;
   readonly #ledger: DurabilityLedger;
+  readonly #kills = new KillSurvival();
   /** The clients of all generations, including those that have exited. */
   readonly #clients: MeshClient[] = [];
   readonly #joined = new Set<MeshClient>();
@@ -80,6 +83,7 @@ export class MeshOracle {
 
   onEvent(event: LifecycleEvent): void {
     this.#ledger.onEvent(event);
+    this.#kills.onEvent(event);
     this.#diskErrorsOf(event.node).onEvent(event);
     const { kind, node } = event;
     const nowMs = this.#context.cluster.nowMs();
@@ -95,8 +99,15 @@ export class MeshOracle {
     const { index } = client.node;
     const missing = findMissing(client.observe(), this.#ledger.requiredOf([index]));
     if (missing) client.fail("flush_durability", `restarted without the flushed ${missing}`);
+    if (hasDir(client)) {
+      const written = this.#kills.onOpen(index, () => client.observe());
+      const lost = findMissing(client.observe(), written);
+      if (lost) client.fail("kill_durability", `restarted after a kill without ${lost}`);
+      if (written.size > 0) this.#context.count("restarts after a kill");
+    }
     client.checkReads();
     client.mesh.on("error", (error) => {
+      if (error instanceof HandoffError && client.isClosing && !hasDir(client)) return;
       if (!(this.#hasHealed && error instanceof MergeRuleConflictError))
         this.#diskErrorsOf(index).check("event", error, client.fail);
     });
@@ -141,12 +152,25 @@ export class MeshOracle {
   async close(client: MeshClient): Promise<void> {
     const seen = client.observe();
     const { index } = client.node;
+    const peers = this.#trackPeers(client);
+    let mustHandOver = hasStayingPeer(client) && !client.mesh.status().isLeaving;
+    client.mesh.on("error", (error) => (mustHandOver &&= !(error instanceof HandoffError)));
     try {
       await client.close();
       if (hasDir(client)) this.#ledger.promise(seen, [index]);
+      else if (mustHandOver) this.#checkHandoff(client, seen, peers());
     } catch (error) {
-      this.#diskErrorsOf(index).check("close", error, client.fail);
+      if (error instanceof HandoffError && !hasDir(client)) this.#context.count("failed handoffs");
+      else this.#diskErrorsOf(index).check("close", error, client.fail);
     }
+  }
+
+  #checkHandoff({ writer, fail }: MeshClient, seen: VersionVector, peers: MeshClient[]): void {
+    const seq = versionOf(seen, writer);
+    if (seq === 0) return;
+    this.#context.count("handoffs on close");
+    if (!peers.some(({ markers }) => versionOf(markers.read(), writer) >= seq))
+      fail("close_handoff", `close() reported no loss, but no peer has transaction ${seq}`);
   }
 
   async #waitForPeers(client: MeshClient, abortAfterMs: number | undefined): Promise<boolean> {

@@ -10,8 +10,8 @@ const REPLICATION_BUGS: readonly Mutant[] = [
   {
     name: "context-claims-unseen-dots",
     file: "mesh/dots/dot_store.ts",
-    find: "requires: committedSeq,",
-    replace: "requires: 0,",
+    find: "{ writer, requires, seq, removed: removedOf(",
+    replace: "{ writer, requires: 0, seq, removed: removedOf(",
     description: "a peer that missed a commit marks it as seen when the next one arrives",
   },
   {
@@ -81,12 +81,12 @@ const REGRESSIONS: readonly Mutant[] = [
   {
     name: "delete-not-journaled",
     file: "mesh/replication/replicator.ts",
-    find: "this.journal?.append(recordsOf(delta, pages),",
-    replace: `this.journal?.append(recordsOf(
-      durablePart(delta).some(({ entries }) => entries.length > 0)
+    find: "this.journal.append(delta);",
+    replace: `this.journal.append(
+      delta.some(({ entries }) => entries.length > 0)
         ? delta
         : delta.map((section) => ({ ...section, removed: [] })),
-    ),`,
+    );`,
     description: "journals a commit that only deletes without its removals",
   },
   {
@@ -123,9 +123,30 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
   {
     name: "no-fsync",
     file: "lib/storage/journal_file.ts",
-    find: "this.#writer.append(body)",
-    replace: 'this.#writer.append(body).filter(({ kind }) => kind !== "sync")',
+    find: "await this.#execute(this.#commitSteps());",
+    replace: 'await this.#execute(this.#commitSteps().filter(({ kind }) => kind !== "sync"));',
     description: "appends to the journal without syncing",
+  },
+  {
+    name: "journal-buffers-in-memory",
+    file: "mesh/replication/replica_journal.ts",
+    find: "if (!this.#write()) this.syncBatch();",
+    replace: "",
+    description: "hands records to the operating system only when it syncs them",
+  },
+  {
+    name: "unsynced-frames-ignored",
+    file: "lib/storage/record_file.ts",
+    find: "(body = this.#validBodyAt(length, size));",
+    replace: "lengths.length < 2 && (body = this.#validBodyAt(length, size));",
+    description: "a restart ignores the frames that a killed process had written but not synced",
+  },
+  {
+    name: "close-without-handoff",
+    file: "mesh/replication/final_handoff.ts",
+    find: "replicator.journal !== undefined ||",
+    replace: "true ||",
+    description: "close() neither waits for a peer nor reports the loss",
   },
   {
     name: "confirm-before-received",
@@ -172,7 +193,7 @@ const BROKEN_GUARANTEES: readonly Mutant[] = [
   {
     name: "merge-without-dependencies",
     file: "mesh/dots/dot_store.ts",
-    find: "requires: versionOf(this.#heads, writer),",
+    find: "requires: head,",
     replace: "requires: 0,",
     description: "merges a commit before the commits of other writers that it depends on",
   },
@@ -509,7 +530,7 @@ const EVICTION_BUGS: readonly Mutant[] = [
   {
     name: "closed-node-stays-on-roster",
     file: "mesh/collections/mesh_store.ts",
-    find: "return this.delete(ROSTER_PREFIX + id);",
+    find: "if (!this.#replica.delete(ROSTER_PREFIX + id)) return false;",
     replace: "return false;",
     description: "holds values for a node that has closed or has been restarted under a new ID",
   },
