@@ -1,4 +1,4 @@
-# Builds the container image and publishes both packages when a tag such as v0.2.0 is pushed.
+# Builds the container image and publishes both packages when a tag such as v0.3.0 is pushed.
 # See "Releasing" in CONTRIBUTING.md.
 name: release
 

@@ -15,7 +15,7 @@ resources:
 
 images:
   # To pull the image from a registry, set newName, for example to registry.example.com/hearsay.
-  - { name: hearsay, newName: hearsay, newTag: 0.2.0 }
+  - { name: hearsay, newName: hearsay, newTag: 0.3.0 }
 
 configMapGenerator:
   - { name: hearsay-settings, envs: [settings.env] }

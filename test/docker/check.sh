@@ -91,7 +91,7 @@ clean_up() {
 } >/dev/null 2>&1
 
 basics() {
-  docker image rm --force hearsay:0.2.0 2>/dev/null || true
+  docker image rm --force hearsay:0.3.0 2>/dev/null || true
   win "first up, including the build"
   expect_robots 10 steady
   grep -q "10 hosts, 1 robot each" "$log" || fail "the summary does not count the containers"
@@ -381,7 +381,7 @@ page() {
   win "a run for the page" --scale robot=2
   eventually sh -c 'docker logs hearsay-check-page | grep "live at"'
   [ "$(docker port hearsay-check-page 8080)" = 127.0.0.1:8080 ] || fail "the page is not on loopback"
-  docker run --rm --network host --entrypoint node hearsay:0.2.0 \
+  docker run --rm --network host --entrypoint node hearsay:0.3.0 \
     --eval 'process.exit((await fetch(process.argv[1])).ok ? 0 : 1)' \
     "$(docker logs hearsay-check-page | grep -o 'http://127[^ ]*')" || fail "the page does not load"
 }
@@ -390,8 +390,8 @@ host_network() {
   step "three containers with the same host name and PID take three slots"
   compose up --detach redis
   local run=(docker run --init --network host --label hearsay-check --env HEARSAY_REDIS="redis://$(compose port redis 6379)")
-  for _ in 1 2 3; do "${run[@]}" --detach hearsay:0.2.0 robot demo --wait 10m; done
-  "${run[@]}" hearsay:0.2.0 run --run demo --hosted 0 --robots 3 --copies 1 --timeout 5m | tee "$log"
+  for _ in 1 2 3; do "${run[@]}" --detach hearsay:0.3.0 robot demo --wait 10m; done
+  "${run[@]}" hearsay:0.3.0 run --run demo --hosted 0 --robots 3 --copies 1 --timeout 5m | tee "$log"
   expect_winner
   expect_robots 3 steady
 }
@@ -491,7 +491,7 @@ simulation() {
   mkdir "$scratch/project"
   cd "$scratch/project"
   echo '{}' >package.json
-  npm install --no-audit ../hearsay-0.2.0.tgz
+  npm install --no-audit ../hearsay-0.3.0.tgz
   eval "$(block "npm install")"
   eval "$build"
   eval "${run/--init/--init --user $(id -u)} --no-shrink" | tee "$log" || status=$?

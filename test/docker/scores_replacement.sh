@@ -5,7 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-image=hearsay:0.2.0
+image=hearsay:0.3.0
 project=hearsay-replacement-test
 client=$project-client
 network=${project}_default

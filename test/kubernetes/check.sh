@@ -2,7 +2,7 @@
 # Tests the manifests on the cluster of the current kubectl context, in a new namespace that it
 # deletes afterward. Runs the sections named as arguments, by default all:
 #
-#   IMAGE=registry.example.com/hearsay:0.2.0 test/kubernetes/check.sh disruptions scores
+#   IMAGE=registry.example.com/hearsay:0.3.0 test/kubernetes/check.sh disruptions scores
 #
 # The cluster must be able to run IMAGE, by default the one in deploy/kubernetes/kustomization.yml.
 # `disruptions` briefly cordons two nodes, one at a time, and evicts only its own pods.

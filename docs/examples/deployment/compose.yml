@@ -8,7 +8,7 @@ x-environment: &environment
   HEARSAY_KEY_FILE: /run/secrets/key
 
 x-node: &node
-  image: hearsay:0.2.0
+  image: hearsay:0.3.0
   pull_policy: never
   command: [scores, --merge, sum, --data-dir, /data/scores, --token-file, /run/secrets/token]
   secrets: [key, token]

@@ -63,7 +63,7 @@ spec:
             matchLabels: { app: scores }
       containers:
         - name: scores
-          image: registry.example.com/hearsay:0.2.0
+          image: registry.example.com/hearsay:0.3.0
           args: [scores, --data-dir, /data/scores, --token-file, /secrets/token]
           env:
             - { name: HEARSAY_BIND, value: "0.0.0.0:8081" }
