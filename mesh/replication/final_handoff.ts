@@ -2,7 +2,7 @@
  * Hands over the data of a node without a directory when it closes, and decides whether any is lost.
  *
  * A node answers for its own writes, and for those that it has confirmed to a peer. They are safe if a
- * peer that is staying confirms them. If there is none because all members leave on purpose, the mesh
+ * peer that is staying confirms them. If there is none because the last members leave on purpose, the mesh
  * ends with its data, and it is enough that one of them has said that it had this node's writes.
  *
  * The program may keep writing meanwhile, for example from a timer. Refusing such a write would throw
@@ -12,7 +12,7 @@
  */
 import type { Cancel, Environment } from "../../lib/environment.ts";
 import type { Seeds } from "../discovery/seeds.ts";
-import { isLive, isStaying } from "../membership/member.ts";
+import { isLive, isStaying, type Member, type MemberEventKind } from "../membership/member.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { MeshTransport } from "../transport/mesh_transport.ts";
 import type { DrainResult, Handoff } from "./handoff.ts";
@@ -62,6 +62,8 @@ export class FinalHandoff {
   /** The latest write that a peer has confirmed to this leaving node, or that `drain()` has covered. */
   #settledSeq: number | undefined;
   #hasHadStayingPeer = false;
+  /** Whether the latest member to go has failed, as opposed to having left. */
+  #hasLastPeerFailed = false;
   #wake: () => void = () => {};
 
   constructor(options: FinalHandoffOptions) {
@@ -74,13 +76,13 @@ export class FinalHandoff {
     if (replicator.journal !== undefined || !this.#isUnconfirmed) return false;
     const isAlone = seeds.isEmpty || replicator.initialSync.hasJoined;
     if (isAlone && !this.#hasHadStayingPeer) return false;
-    return !(this.#areAllLeaving && replicator.seenByPeerSeq >= writtenSeq());
+    return !(this.#isMeshEnding && replicator.seenByPeerSeq >= writtenSeq());
   }
 
   /** Call it whenever a member changes or says which writes it has. */
-  update(): void {
-    const { members, self } = this.#options.membership;
-    this.#hasHadStayingPeer ||= members.some((member) => member !== self && isStaying(member));
+  update(kind?: MemberEventKind): void {
+    if (kind === "failed" || kind === "left") this.#hasLastPeerFailed = kind === "failed";
+    this.#hasHadStayingPeer ||= this.#livePeers.some(isStaying);
     this.#wake();
   }
 
@@ -131,7 +133,7 @@ export class FinalHandoff {
       return "taken";
     }
     const hasOwnWrites = seq > (this.#settledSeq ?? 0);
-    return hasOwnWrites && this.#hasHadStayingPeer && !this.#areAllLeaving ? "failed" : "unclaimed";
+    return hasOwnWrites && this.#hasHadStayingPeer && !this.#isMeshEnding ? "failed" : "unclaimed";
   }
 
   /**
@@ -162,12 +164,14 @@ export class FinalHandoff {
     return writtenSeq() > (this.#settledSeq ?? 0);
   }
 
-  get #areAllLeaving(): boolean {
+  get #isMeshEnding(): boolean {
+    const peers = this.#livePeers;
+    return peers.length > 0 ? !peers.some(isStaying) : !this.#hasLastPeerFailed;
+  }
+
+  get #livePeers(): Member[] {
     const { members, self } = this.#options.membership;
-    return members.every(
-      (member) =>
-        member === self || member.status === "left" || (isLive(member) && member.isLeaving),
-    );
+    return members.filter((member) => member !== self && isLive(member));
   }
 
   /** Resolves to true after the delay, or to false if something has changed before then. */

@@ -99,7 +99,10 @@ test.each([
   ["in turn", (meshes: Mesh[]) => Array.fromAsync(meshes, (mesh) => mesh.close())],
 ])("nodes that have all writes close %s promptly and silently", (_, closeAll) =>
   simulateMesh(async (sim) => {
-    const meshes = await sim.openAll(["a", "b", "c"]);
+    const [, ...meshes] = await sim.openAll(["crashed", "a", "b", "c"]);
+    await Promise.all(meshes.map((mesh) => mesh.joined()));
+    sim.kill("crashed");
+    await sim.until(() => meshes.every((mesh) => mesh.status().alive === 2));
     for (const mesh of meshes.slice(1)) mesh.set(mesh.id, true, { ttlMs: 60_000 });
     await sim.sleep(100);
     // A transport waits 250 ms for a peer that has closed too. A search for peers would take a second.

@@ -8,7 +8,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { type Random, randomBelow } from "../../../lib/random.ts";
-import { type MergedMap, Mesh, type MeshMap } from "../../../mesh/mod.ts";
+import { HandoffError, type MergedMap, Mesh, type MeshMap } from "../../../mesh/mod.ts";
 import { findDisconnected } from "../deployment/links.ts";
 import { simulateDeployment } from "../deployment/simulate_deployment.ts";
 import type {
@@ -89,7 +89,10 @@ class CacheWorkload implements DeploymentWorkload<CacheNode> {
       fail: (guarantee, message) => this.#context.fail(guarantee, message, index),
       hasJoined: false,
     };
-    mesh.on("error", (error) => this.#diskErrorsOf(index).check("event", error, node.fail));
+    mesh.on("error", (error) => {
+      if (!(error instanceof HandoffError && mesh.isClosed))
+        this.#diskErrorsOf(index).check("event", error, node.fail);
+    });
     // The promise rejects if the node closes first.
     mesh.joined().then(
       () => (node.hasJoined = true),
@@ -102,7 +105,8 @@ class CacheWorkload implements DeploymentWorkload<CacheNode> {
     try {
       await app.mesh.close();
     } catch (error) {
-      this.#diskErrorsOf(index).check("close", error, app.fail);
+      if (error instanceof HandoffError) this.#context.count("failed handoffs");
+      else this.#diskErrorsOf(index).check("close", error, app.fail);
     }
   }
 
