@@ -28,6 +28,7 @@ const TABLES: Readonly<Record<string, Readonly<Record<string, Selection>>>> = {
     messages: { "wire:rate": ALL, "wire:latency": ALL },
     simulator: { simulator: ALL, "experiment:cpu": /protocol file/ },
     writes: { "mesh:writes": /^(?!.*encrypted)(120,000|write visible|first)/ },
+    disk: { "mesh:disk": ALL },
     keys: { "mesh:keys": /^(CPU to|heap)|stall.*join/ },
     sessions: { "mesh:sessions": /^authenticated|latency, p50|^memory.*3 servers/ },
     checkers: { "checkers:public": /^CPU, (etcd|Knossos)/ },
