@@ -42,7 +42,6 @@ const WORKLOADS: Readonly<Record<string, Workload>> = {
 export const disk: Benchmark = {
   name: "mesh:disk",
   description: "writes with and without a directory vs. release 0.2.0",
-  headlineRowCount: 2,
   async run({ quick, progress }) {
     const skipReason = await extractBaseline().then(
       () => undefined,
