@@ -122,6 +122,15 @@ test("writes made after the last peer has left cause an error event", () =>
     expect(errors).toEqual([expect.any(HandoffError)]);
   }));
 
+test("a node that the program has cut off closes at once, and emits an error", () =>
+  simulateMesh(async (sim) => {
+    const [a] = await sim.openAll(["a", "b"]);
+    a.partition("all");
+    a.set("color", "blue");
+    expect(await durationMs(sim, a.close())).toBeLessThan(300);
+    expect(sim.cluster.warnings).toEqual([expect.any(HandoffError)]);
+  }));
+
 test("close() neither waits nor fails for writes on which drain() has given up", () =>
   simulateMesh(async (sim) => {
     const [a] = await sim.openAll(["a", "b"]);

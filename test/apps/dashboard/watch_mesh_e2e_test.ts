@@ -40,6 +40,8 @@ it("shows every node on a phone, exports its metrics, draws a partition, and wit
     await eventually(async () => (await scrape()).includes('\nhearsay_mesh_keys{node="b"} 1\n'));
     expect(await scrape()).not.toMatch(/^hearsay_(?!mesh_)/m);
     b.partition(["a"]);
+    // Otherwise closing `a` would wait for `b` to take its write.
+    onTestFinished(() => a.partition(["b"]));
     await waitForText(page, "#sides", /a\s*partition[^]*b/);
     expect(await page.textContent("#agreement")).toContain("partitioned");
     await expectAccessible(page);
