@@ -14,35 +14,48 @@ export const SIMULATED_PROJECT: symbol = Symbol.for("hearsay.project");
 let directory: string | undefined;
 
 /**
- * Returns the project of the main script, wherever it was started from. A tool, such as hearsay's
- * command or a test runner, belongs to the project of the working directory instead.
+ * Returns the project of the main script, wherever it was started from. hearsay's command belongs to
+ * that of the working directory instead, and so does any installed program that is started in a package.
  */
 export function projectDirectory(): string {
   const simulated = Reflect.get(process, SIMULATED_PROJECT) as string | undefined;
   if (simulated !== undefined) return simulated;
-  directory ??= projectOfScript(process.argv[1] ?? "") ?? projectOf(realpathSync.native("."));
+  directory ??= findProject();
   return directory;
 }
 
-function projectOfScript(argument: string): string | undefined {
+function findProject(): string {
+  const current = projectOf(realpathSync.native("."));
+  const script = mainScript();
+  if (script === undefined) return current;
+  const own = projectOf(statSync(script).isDirectory() ? script : dirname(script));
+  const isTool = script.split(sep).includes("node_modules") && isPackage(current);
+  return isTool || isHearsay(own) ? current : own;
+}
+
+function mainScript(): string | undefined {
+  if (process.execArgv.some((flag) => /^(-e|-pe?|--eval|--print)(=|$)/.test(flag)))
+    return undefined;
+  const [, argument = ""] = process.argv;
   // Node makes the path of a script absolute, but does not add an extension that the user left out.
   const path = [argument, dirname(argument)].find((each) => isAbsolute(each) && existsSync(each));
-  if (path === undefined) return undefined;
-  const script = realpathSync.native(path);
-  if (script.split(sep).includes("node_modules")) return undefined;
-  const project = projectOf(statSync(script).isDirectory() ? script : dirname(script));
-  return isHearsay(project) ? undefined : project;
+  return path && realpathSync.native(path);
 }
 
 /** A directory outside any package is a project of its own. */
 function projectOf(start: string): string {
   // A stray package.json in the home directory must not make one project of everything in it.
   for (let path = start; path !== dirname(path) && path !== homedir(); path = dirname(path))
-    if (existsSync(join(path, "package.json"))) return path;
+    if (isPackage(path)) return path;
   return start;
 }
 
-function isHearsay(project: string): boolean {
-  const path = join(project, "package.json");
-  return existsSync(path) && /"name":\s*"hearsay"/.test(readFileSync(path, "utf8"));
+function isPackage(path: string): boolean {
+  return existsSync(join(path, "package.json"));
+}
+
+function isHearsay(path: string): boolean {
+  return (
+    isPackage(path) && /"name":\s*"hearsay"/.test(readFileSync(join(path, "package.json"), "utf8"))
+  );
 }

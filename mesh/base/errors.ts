@@ -47,9 +47,9 @@ export class HandoffError extends Error {
   /** Stable identifier of this error. */
   readonly code = "ERR_HANDOFF_FAILED";
 
-  /** @param cause A clause about the node or its writes. */
+  /** @param cause A clause about the writes. */
   constructor(cause: string) {
-    super(`recent writes may be lost: the node has closed without \`dir\`, and ${cause}`);
+    super(`recent writes may be lost: ${cause}, and the node has no \`dir\``);
   }
 }
 

@@ -36,6 +36,9 @@ const CHECK_INTERVAL_MS = 250;
 /** Limit on the wait for a moment at which a program that keeps writing has nothing unconfirmed. */
 const KEEP_UP_MS_MAX = 1000;
 
+/** The part of that wait in which the transport must be idle too, so that all peers know of the leaving. */
+const BUSY_MS_MAX = 250;
+
 /** Interval at which that wait polls the transport. */
 const POLL_INTERVAL_MS = 2;
 
@@ -137,14 +140,16 @@ export class FinalHandoff {
   }
 
   /**
-   * Hands over the writes made since {@linkcode transfer} began. It ends in a turn in which all are
-   * confirmed and the transport is idle, so that the node can close before the next one is made.
+   * Hands over the writes made since {@linkcode transfer} began. It tries to end in a turn in which all
+   * are confirmed, so that the node can close before the next one is made.
    */
   async keepUp(): Promise<void> {
     const { environment, replicator, transport, writtenSeq } = this.#options;
-    const endMs = environment.nowMs() + KEEP_UP_MS_MAX;
+    const startMs = environment.nowMs();
+    const limitMs = (): number =>
+      this.isPending ? KEEP_UP_MS_MAX : transport.isBusy ? BUSY_MS_MAX : 0;
     let requestedSeq = this.#settledSeq;
-    while ((this.isPending || transport.isBusy) && environment.nowMs() < endMs) {
+    while (environment.nowMs() - startMs < limitMs()) {
       const seq = writtenSeq();
       if (seq !== requestedSeq) replicator.confirm(() => this.#settle(seq));
       requestedSeq = seq;

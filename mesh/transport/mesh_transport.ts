@@ -73,6 +73,8 @@ export interface MeshTransport extends Transport {
   readonly tcpError?: Error | undefined;
   /** Encryption keys, if the transport supports encryption. */
   readonly keyring?: Keyring;
+  /** Like `close()`, but sends the queued messages without waiting for acknowledgments. */
+  closeNow?(): Promise<void>;
   /** Throws if a seed address is malformed or can never be reached. Must not use the network. */
   checkAddress?(address: string): void;
   /** Returns one address for each DNS record of a seed address. */

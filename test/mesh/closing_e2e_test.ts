@@ -35,7 +35,19 @@ test("the tutorial's handler ends a program that writes from a timer", REQUIRES_
   program.process.kill("SIGINT");
   const { code, stdout, stderr } = await program.finished;
   expect(code).toBe(0);
-  // On a busy machine, the peer may never catch up with the timer, which the program must then say.
-  if (stderr === "") expect(peer.size).toBe(Number(stdout));
-  else expect(stderr).toMatch(/^\(node:\d+\) \[ERR_HANDOFF_FAILED\] .* made while it closed\n/);
+  await eventually(() => peer.size === Number(stdout));
+  // On a busy machine, the confirmations may never catch up with the timer, which the program then says.
+  expect(stderr).toMatch(/^$|ERR_HANDOFF_FAILED.* made during the shutdown/);
+});
+
+test("a program that exits right after close() still prints the loss", async () => {
+  const { code, stderr } = await runMeshProgram(`
+    const peer = await Mesh.open();
+    const mesh = await Mesh.open({ peers: [peer.status().address] });
+    await mesh.joined();
+    await peer.close();
+    mesh.set("color", "blue");
+    await mesh.close();
+    process.exit();`);
+  expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining("may be lost") });
 });

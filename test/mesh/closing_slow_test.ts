@@ -7,12 +7,17 @@ import { type MeshSimulation, simulateMesh } from "../support/simulated_mesh.ts"
 import { DIR, durationMs, fill, limitBandwidth } from "./scenarios.ts";
 
 /** Sets consecutive keys from a timer while the node takes writes. Returns a function that counts them. */
-function writeFromTimer(sim: MeshSimulation, mesh: Mesh, closed: () => boolean): () => number {
+function writeFromTimer(
+  sim: MeshSimulation,
+  mesh: Mesh,
+  closed: () => boolean,
+  intervalMs = 10,
+): () => number {
   let count = 0;
   const write = (): void => {
     if (closed()) return;
     mesh.set(String(count++), true);
-    sim.cluster.after(10, write);
+    sim.cluster.after(intervalMs, write);
   };
   write();
   return () => count;
@@ -156,4 +161,22 @@ test.each([{}, { dir: DIR }])("a timer's writes are kept until close() ends, wit
     expect(holder.size).toBe(count());
     expect(sim.cluster.warnings).toEqual([]);
   }),
+);
+
+test.each([1, 20])("three peers %i ms away get every write of a timer", (latencyMs) =>
+  simulateMesh(
+    async (sim) => {
+      const [a, ...peers] = await sim.openAll(["a", "b", "c", "d"]);
+      let isClosed = false;
+      const count = writeFromTimer(sim, a, () => isClosed, 4);
+      await sim.sleep(500);
+      await a.close();
+      isClosed = true;
+      await sim.sleep(100);
+      expect(peers.map(({ size }) => size)).toEqual(peers.map(count));
+      // Only a round trip that is shorter than the interval lets the node know that.
+      expect(sim.cluster.warnings).toEqual(latencyMs === 1 ? [] : [expect.any(HandoffError)]);
+    },
+    { latencyMs },
+  ),
 );

@@ -81,6 +81,15 @@ test("directories without a package.json are separate projects", async () => {
   expect(other.stdout()).not.toContain("secret");
 });
 
+test("installed programs that start in one directory outside any package stay apart", async () => {
+  const cwd = tempDirectory();
+  const modules = join(tempDirectory(), "node_modules");
+  const { address } = await startNode({ path: join(modules, "a/main.mjs"), cwd }, {}, true);
+  const other = await startNode({ path: join(modules, "b/main.mjs"), cwd }, { peers: [address] });
+  await eventually(() => other.stderr().includes("names differ"));
+  expect(other.stdout()).not.toContain("secret");
+});
+
 test("nodes with the same keys join from any directory", async () => {
   const keys = ["a shared passphrase"];
   const { address } = await startNode({ path: join(createProject(), "a.mjs") }, { keys }, true);

@@ -362,7 +362,12 @@ export class DatagramTransport implements Transport {
    * slow links. Idempotent.
    */
   close(): Promise<void> {
-    return (this.#closing ??= this.#close());
+    return (this.#closing ??= this.#close(true));
+  }
+
+  /** Like {@linkcode close}, but sends the queued messages only once, and waits for no acknowledgment. */
+  closeNow(): Promise<void> {
+    return (this.#closing ??= this.#close(false));
   }
 
   /** Handles an incoming datagram. Returns the link to the sender if the datagram is authentic. */
@@ -384,15 +389,17 @@ export class DatagramTransport implements Transport {
     });
   }
 
-  async #close(): Promise<void> {
+  async #close(lingers: boolean): Promise<void> {
     this.#handlers = undefined;
     this.#lookups.abort();
     this.#endpoint.stopReceiving();
     const { nowMs, after } = this.#platform;
     const lingerMs = Math.min(LINGER_ROUND_TRIPS * this.#endpoint.roundTripMs, LINGER_MS_MAX);
     const endMs = nowMs() + Math.max(LINGER_MS_MIN, lingerMs);
-    while (this.#endpoint.isBusy && nowMs() < endMs)
-      await new Promise<void>((resolve) => void after(POLL_INTERVAL_MS, resolve));
+    if (!lingers) this.#endpoint.flush();
+    else
+      while (this.#endpoint.isBusy && nowMs() < endMs)
+        await new Promise<void>((resolve) => void after(POLL_INTERVAL_MS, resolve));
     this.#endpoint.close();
     await this.#medium.close();
   }

@@ -233,6 +233,11 @@ export class Endpoint {
     for (const { stream } of this.#peers.values()) stream?.fallBack();
   }
 
+  /** Sends what the links have queued, as far as their windows allow. */
+  flush(): void {
+    for (const { link } of this.#peers.values()) link.flush();
+  }
+
   /** Sends the final messages that may still be queued, and cancels all timers. */
   close(): void {
     this.#initiator.close();

@@ -55,7 +55,7 @@ export function initialKeys(
   if (cluster !== undefined) return shared;
   const project = platform.projectDirectory();
   const name = clusterNameOf(project);
-  const clusterNote = `this node belongs to the project in ${project}, so its cluster name is "${name}"; to join a node of another project on purpose, give both the same \`cluster\``;
+  const clusterNote = `this node belongs to the project in ${project}, so its cluster name is "${name}"; start both nodes in one project, or give both the same \`cluster\`, which is "hearsay" for workers and hearsay 0.2`;
   return { ...shared, cluster: name, notes: { ...shared.notes, cluster: clusterNote } };
 }
 
