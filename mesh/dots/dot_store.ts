@@ -27,6 +27,7 @@ import {
   type Entry,
   type EntryValue,
   type Expiry,
+  requiredContext,
   type SeqRange,
 } from "./delta.ts";
 import { KeyIndex } from "./key_index.ts";
@@ -81,6 +82,8 @@ export class DotStore {
   #savedRemovals: Removals = new Map();
   /** The sequence number of the last local change that has been saved or committed. */
   #savedSeq = 0;
+  /** The latest save since the last commit. */
+  #lastSave: Delta = [];
   #uncommittedBytes = 0;
   #lastSeq = 0;
   #size = 0;
@@ -163,10 +166,11 @@ export class DotStore {
   commit(): Delta {
     const committedSeq = this.context.get(this.writer);
     if (this.#lastSeq === committedSeq) return [];
-    const delta = this.#localDelta(
-      committedSeq,
-      addRemovals(this.#recentRemovals, this.#savedRemovals),
-    );
+    // A dot must have the same dependencies in the journal as on peers, so later merges do not count.
+    const heads = this.#lastSeq === this.#savedSeq ? requiredContext(this.#lastSave) : this.#heads;
+    const removals = addRemovals(this.#recentRemovals, this.#savedRemovals);
+    const delta = this.#localDelta(committedSeq, removals, heads);
+    this.#lastSave = [];
     this.#recentRemovals = new Map();
     this.#savedRemovals = new Map();
     this.#savedSeq = this.#lastSeq;
@@ -183,7 +187,8 @@ export class DotStore {
    */
   save(): Delta {
     if (this.#lastSeq === this.#savedSeq) return [];
-    const delta = this.#localDelta(this.#savedSeq, this.#recentRemovals);
+    const delta = this.#localDelta(this.#savedSeq, this.#recentRemovals, this.#heads);
+    this.#lastSave = delta;
     if (this.#recentRemovals.size > 0) {
       addRemovals(this.#savedRemovals, this.#recentRemovals);
       this.#recentRemovals = new Map();
@@ -254,8 +259,8 @@ export class DotStore {
     return entries;
   }
 
-  /** Returns the local changes after `requires`, which depend on everything that this replica has seen. */
-  #localDelta(requires: number, removals: Removals): AppliedSection[] {
+  /** Returns the local changes after `requires`, which depend on `heads`. */
+  #localDelta(requires: number, removals: Removals, heads: VersionVector): AppliedSection[] {
     const { writer } = this;
     const seq = this.#lastSeq;
     const entries = this.#entriesIn(writer, [requires + 1, seq]);
@@ -265,8 +270,8 @@ export class DotStore {
       if (other !== writer)
         delta.push({ writer: other, requires: head, seq: 0, removed, entries: [] });
     };
-    for (const [other, head] of this.#heads) addOther(other, head);
-    for (const other of removals.keys()) if (!this.#heads.has(other)) addOther(other, 0);
+    for (const [other, head] of heads) addOther(other, head);
+    for (const other of removals.keys()) if (!heads.has(other)) addOther(other, 0);
     return delta;
   }
 

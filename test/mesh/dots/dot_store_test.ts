@@ -155,3 +155,18 @@ describe("a paused merge", () => {
     expect(a.values()[0]).toBe("counter/a=1");
   });
 });
+
+test("a commit does not make a saved write depend on what was merged after the save", () => {
+  const [a, b, restored] = ["a", "b", "restored"].map((name) => new DotStore(name)) as [
+    DotStore,
+    DotStore,
+    DotStore,
+  ];
+  a.set("x", "a", STAMP);
+  b.set("y", "b", STAMP);
+  restored.merge(b.save());
+  b.merge(a.commit());
+  b.commit();
+  b.set("z", "after both", STAMP);
+  expect(restored.canMerge(b.commit())).toBe(false);
+});

@@ -69,6 +69,7 @@ async function checkMutants(): Promise<void> {
     // Start with the smaller search.
     let result = search(mutated.Replica, DEFERRED, depth - 2);
     if (result.violation === undefined) result = search(mutated.Replica, IMMEDIATE, depth);
+    if (result.violation === undefined) result = search(mutated.Replica, DEFERRED, depth + 1);
     report(mutant.name, result);
     if (result.violation === undefined) process.exitCode = 1;
   }

@@ -15,6 +15,12 @@ export const MUTANTS: readonly Mutant[] = [
       replace: "seq <= this.context.get(writer)",
     },
     {
+      name: "causality-saved-dot-gains-dependencies",
+      description: "A commit claims dependencies that the journal's copy of the same dot lacks.",
+      find: "requiredContext(this.#lastSave) : this.#heads",
+      replace: "this.#heads : this.#heads",
+    },
+    {
       name: "loss-gap-in-context",
       description: "A delta is merged although the previous one is missing.",
       find: "requires <= this.context.get(writer)",

@@ -35,6 +35,8 @@ interface History {
   readonly journal: readonly Message[];
   readonly seen: ReadonlySet<Operation>;
   readonly isCommitted: boolean;
+  /** If all uncommitted operations are saved, what the process had seen then. The commit has only that. */
+  readonly seenAtSave?: ReadonlySet<Operation> | undefined;
   /** Earlier states of this process, each of which may have sent a pull request. */
   readonly earlier: readonly ProcessState[];
 }
@@ -99,6 +101,7 @@ export class ProcessState {
         writer,
         seen,
         isCommitted: false,
+        seenAtSave: undefined,
       });
     });
   }
@@ -106,7 +109,7 @@ export class ProcessState {
   commit(): ProcessState {
     if (this.history.isCommitted) return this;
     return this.#cached("commit", () => {
-      const pushed = this.#message(this.rebuild().commit());
+      const pushed = this.#message(this.rebuild().commit(), this.history.seenAtSave);
       const journal = [...this.history.journal, pushed];
       return this.#after((replica) => replica.commit(), { journal, isCommitted: true }, pushed);
     });
@@ -119,7 +122,7 @@ export class ProcessState {
       const delta = this.rebuild().save();
       if (delta.length === 0) return this;
       const journal = [...this.history.journal, this.#message(delta)];
-      return this.#after((replica) => replica.save(), { journal });
+      return this.#after((replica) => replica.save(), { journal, seenAtSave: this.history.seen });
     });
   }
 
@@ -180,9 +183,8 @@ export class ProcessState {
     return JSON.stringify([this.digest, this.dots, this.tombstoneCount, ...this.heads]);
   }
 
-  #message(delta: Delta): Message {
+  #message(delta: Delta, seen = this.history.seen): Message {
     const { implementation, messages } = this.#shared;
-    const { seen } = this.history;
     const key = JSON.stringify([delta, Array.from(seen, ({ id }) => id).sort((a, b) => a - b)]);
     return getOrCreate(messages, key, () => ({ delta: implementation.roundTrip(delta), seen }));
   }
