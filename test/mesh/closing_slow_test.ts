@@ -24,14 +24,17 @@ function writeFromTimer(
 }
 
 for (const [counts, tier] of byTier([20_000], [200_000]))
-  test.each(counts)("%i writes reach the peer under 20%% packet loss", tier, (count) =>
-    simulateMesh(async (sim) => {
-      const faults = { rules: [{ kind: "loss", rate: 0.2 }] } as const;
-      const [a, b] = await sim.openAll(["a", "b"], { faults, tcp: false });
-      fill(a, count, 50);
-      await a.close();
-      expect(b.size).toBe(count);
-    }),
+  test.each(counts)(
+    "%i writes reach the peer although a fifth of the packets are lost",
+    tier,
+    (count) =>
+      simulateMesh(async (sim) => {
+        const faults = { rules: [{ kind: "loss", rate: 0.2 }] } as const;
+        const [a, b] = await sim.openAll(["a", "b"], { faults, tcp: false });
+        fill(a, count, 50);
+        await a.close();
+        expect(b.size).toBe(count);
+      }),
   );
 
 test.each([900, 3000])("a slow link may take minutes for %i values", (count) =>

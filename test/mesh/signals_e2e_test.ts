@@ -14,15 +14,15 @@ const SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP", "SIGKILL"] as const;
 
 /**
  * Returns code that sets consecutive keys 100 times a second, and reports the count in the next turn.
- * The padding makes the node compact its journal several times a second.
+ * Padding makes the node sync early, and compact its journal several times a second.
  */
-function writer(dir: string, report: string): string {
+function writer(dir: string, report: string, paddingBytes = 0): string {
   return `
     const mesh = await Mesh.open({ dir: ${JSON.stringify(dir)} });
     const numbers = mesh.map("numbers");
     setInterval(() => {
       numbers.set(String(numbers.size), true);
-      mesh.set("padding", new Uint8Array(20_000));
+      mesh.set("padding", new Uint8Array(${paddingBytes}));
       const count = numbers.size;
       setImmediate(() => ${report});
     }, 10);`;
@@ -44,7 +44,8 @@ for (const [counts, tier] of byTier([8], [200]))
       const dir = tempDirectory();
       for (let round = 0; round < signalCount; round++) {
         const signal = SIGNALS[round % SIGNALS.length]!;
-        const program = startMeshProgram(writer(dir, "console.log(String(count))"));
+        const paddingBytes = Math.floor(round / SIGNALS.length) % 2 === 0 ? 0 : 20_000;
+        const program = startMeshProgram(writer(dir, "console.log(String(count))", paddingBytes));
         await eventually(() => program.stdout().split("\n").length > 3 + ((13 * round) % 41));
         program.process.kill(signal);
         const { stdout, stderr } = await program.finished;
